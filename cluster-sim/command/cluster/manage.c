@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/cluster.h"
 
@@ -34,9 +35,7 @@ static enum outcome judge_management(const struct cluster *cluster, unsigned nod
 static enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
 {
     TRY(node_ops(cluster)->prepare_request(cluster, node));
-    enum status result =
-        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d %s", node,
-                           COMMAND_MANAGEMENT_DEADLINE_MS, line);
+    enum status result = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
     fputs(call.text, stdout);
     return judge_management(cluster, node, result);
 }

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/scrub.h"
 #include "cluster-sim/command/disks/page_rescue.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -37,10 +38,8 @@ static const char *uncache(const struct cluster *cluster, unsigned number)
             if (error != 0) {
                 return strerror(error);
             }
-        } else if (background_request(
-                       &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                       "manage %u %d agent uncache %llu", number, COMMAND_MANAGEMENT_DEADLINE_MS,
-                       (unsigned long long)from) != STATUS_OK) {
+        } else if (node_request(&call, number, COMMAND_MANAGEMENT_DEADLINE_MS, "agent uncache %llu",
+                                (unsigned long long)from) != STATUS_OK) {
             return call.status == STATUS_INVALID ? "its host needs the package of release 0.9"
                                                  : call.sentence;
         }
@@ -62,9 +61,7 @@ static struct pass begin_pass(const struct cluster *cluster, unsigned number,
     if (!node->store.has_store) {
         printf("node %u: not scrubbed: %s\n", number,
                node->reason[0] != 0 ? node->reason : "that needs release 0.7; upgrade it first");
-    } else if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                                  "manage %u %d scrub", number,
-                                  COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+    } else if (node_request(&call, number, COMMAND_MANAGEMENT_DEADLINE_MS, "scrub") != STATUS_OK) {
         printf("node %u: not scrubbed: %s\n", number, call.sentence);
     } else {
         pass.state = PASS_RUNNING;

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/start_progress.h"
 #include "cluster-sim/command/fleet/ready.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/state/files.h"
@@ -28,9 +29,8 @@ static node_set request_lease(const struct cluster *cluster, const char *verb, u
     static struct background_call call;
     node_set granted = 0;
     FOR_EACH_NODE (asked, cluster->members) {
-        const enum status result = background_request(
-            &call, COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS, "manage %u %d agent %s %u",
-            asked, COMMAND_STATUS_DEADLINE_MS, verb, node);
+        const enum status result =
+            node_request(&call, asked, COMMAND_STATUS_DEADLINE_MS, "agent %s %u", verb, node);
         if (result == STATUS_BUSY) {
             return 0;
         }

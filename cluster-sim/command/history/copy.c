@@ -15,7 +15,7 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/history/copy_disk.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
@@ -306,8 +306,7 @@ static void grow_world(void)
 {
     static struct background_call call;
     const uint64_t deadline_ms = clock_ms() + COMMAND_RESIZE_MS;
-    while (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage 1 %d grow",
-                              COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK &&
+    while (node_request(&call, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "grow") != STATUS_OK &&
            call.status == STATUS_BUSY && clock_ms() < deadline_ms) {
         sleep_ms(GROW_LOOK_MS);
     }

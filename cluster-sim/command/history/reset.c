@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "cluster-sim/command/rootfs/upload.h"
 
@@ -59,8 +60,7 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
         status_collect(cluster, &status); /* another node may lead by now */
     }
     unsigned leader = status.leader;
-    if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d reset",
-                           leader, COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+    if (node_request(&call, leader, COMMAND_MANAGEMENT_DEADLINE_MS, "reset") != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
                             "world reset failed: node %u reported: %s; look at: %s status %s",
                             leader, call.sentence, command_name(), cluster->shown);

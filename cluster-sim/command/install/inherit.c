@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
@@ -52,9 +53,8 @@ enum outcome inherit_monitor_key(const struct cluster *cluster,
     for (unsigned at = 0; at < COMMAND_NODES_MAX && error == 0 && status != STATUS_STALE; at++) {
         const unsigned node = (new_node + at) % COMMAND_NODES_MAX + 1;
         if (cluster_has(cluster, node) && !current->nodes[node].host_silent) {
-            status = background_request(
-                &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                "manage %u %d agent monitor %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, digits);
+            status = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent monitor %s",
+                                  digits);
         }
     }
     return status == STATUS_OK

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/first_disk.h"
 #include "include/agent.h"
 
@@ -17,10 +18,8 @@ static struct background_call calls[COMMAND_NODES_MAX];
 /* The same request to all agents, answered or not when it returns. */
 static void ask_all(const struct cluster *cluster, const char *line, unsigned within_ms)
 {
-    char request[96];
     FOR_EACH_NODE (node, cluster->members) {
-        (void)snprintf(request, sizeof request, "manage %u %u %s", node, within_ms, line);
-        background_call_start(&calls[node - 1], request);
+        node_request_start(&calls[node - 1], node, within_ms, "%s", line);
     }
     background_calls_wait_nodes(calls, cluster->members,
                                 clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
@@ -187,8 +186,7 @@ void agents_unasked(const struct cluster *cluster, struct cluster_status *status
 
 static enum status request(unsigned node, const char *line, unsigned within_ms)
 {
-    return background_request(&calls[node - 1], within_ms + COMMAND_AGENT_MARGIN_MS,
-                              "manage %u %u %s", node, within_ms, line);
+    return node_request(&calls[node - 1], node, within_ms, "%s", line);
 }
 
 /* What `what` of the node came to. */

@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_settings.h"
@@ -19,8 +19,7 @@ static struct background_call call;
 
 static enum status ask(unsigned node, const char *line)
 {
-    return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                              "manage %u %d agent %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent %s", line);
 }
 
 static enum status ask_sizes(const struct cluster *sizes, unsigned node)

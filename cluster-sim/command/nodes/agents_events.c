@@ -4,16 +4,15 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
 
 static void ask(unsigned node, uint64_t since_ms)
 {
-    char request[96];
-    (void)snprintf(request, sizeof request, "manage %u %u agent events %llu", node,
-                   COMMAND_MANAGEMENT_DEADLINE_MS, (unsigned long long)since_ms);
-    background_call_start(&calls[node - 1], request);
+    node_request_start(&calls[node - 1], node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent events %llu",
+                       (unsigned long long)since_ms);
 }
 
 /* The lines of an answer. Returns from when the next one is; 0: there is none. */

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agent_client.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/state/files.h"
@@ -36,10 +37,7 @@ static struct background_call calls[COMMAND_NODES_MAX];
 
 static void ask(const struct sending *sendings, unsigned at, unsigned within_ms, const char *line)
 {
-    char request[COMMAND_CONTROL_LINE_BYTES_MAX];
-    (void)snprintf(request, sizeof request, "manage %u %u agent %s", sendings[at].node, within_ms,
-                   line);
-    background_call_start(&calls[at], request);
+    node_request_start(&calls[at], sendings[at].node, within_ms, "agent %s", line);
 }
 
 static enum outcome report(const struct sending *sending, const char *what, enum status status,

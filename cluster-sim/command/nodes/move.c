@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/status.h"
 
 static const struct command_option force_option = {
@@ -21,8 +21,7 @@ static struct cluster_status status;
 static enum outcome request_move(const struct cluster *cluster, unsigned node)
 {
     enum status result =
-        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d move %u",
-                           status.host, COMMAND_MANAGEMENT_DEADLINE_MS, node);
+        node_request(&call, status.host, COMMAND_MANAGEMENT_DEADLINE_MS, "move %u", node);
     if (result == STATUS_OK) {
         return OUTCOME_OK;
     }
@@ -158,9 +157,7 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
     if (status.nodes[node].missing_features[0] == 0) {
         return move(cluster, node, false);
     }
-    if (background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
-                           "manage %u %d accept-features", node,
-                           COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
+    if (node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "accept-features") != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
                             "the world cannot move to node %u: %s; look at: %s status %s", node,
                             call.sentence, command_name(), cluster->shown);
@@ -174,8 +171,7 @@ static enum outcome move_world_by_force(const struct cluster *cluster, unsigned 
 /* The owner's choice holds even if the node is far from the others, or is not preferred. */
 static enum status request_stay(unsigned node)
 {
-    return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d stay",
-                              node, COMMAND_MANAGEMENT_DEADLINE_MS);
+    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "stay");
 }
 
 static enum outcome run_move(struct cluster *cluster, const struct arguments *arguments)

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
@@ -157,8 +158,7 @@ static void give_world_away(unsigned node)
     static struct background_call call;
     uint64_t deadline_ms = clock_ms() + COMMAND_LEAVE_MS;
     while (qemu_running(node, NULL) && clock_ms() < deadline_ms &&
-           background_request(&call, COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d leave", node,
-                              COMMAND_STATUS_DEADLINE_MS) == STATUS_OK &&
+           node_request(&call, node, COMMAND_STATUS_DEADLINE_MS, "leave") == STATUS_OK &&
            strstr(call.text, "left 0\n") != NULL) {
         sleep_ms(COMMAND_LEAVE_ASK_MS);
     }

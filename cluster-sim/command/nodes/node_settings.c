@@ -13,6 +13,7 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -44,8 +45,7 @@ static enum outcome request(const struct cluster *cluster, unsigned node, const 
 {
     TRY(background_process_need(cluster));
     const enum status status =
-        background_request(calls, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
-                           "manage %u %d agent %s%s", node, COMMAND_AGENT_END_MS, verb, argument);
+        node_request(calls, node, COMMAND_AGENT_END_MS, "agent %s%s", verb, argument);
     if (status == STATUS_INVALID) {
         return outcome_fail(OUTCOME_FAILED,
                             "the agent of node %u is older than release 0.14; on bare metal: %s "
@@ -142,10 +142,7 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
         }
     }
     FOR_EACH_NODE (node, nodes) {
-        char line[64];
-        (void)snprintf(line, sizeof line, "manage %u %d agent settings", node,
-                       COMMAND_MANAGEMENT_DEADLINE_MS);
-        background_call_start(&calls[count++], line);
+        node_request_start(&calls[count++], node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent settings");
     }
     background_calls_wait(calls, count,
                           clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);

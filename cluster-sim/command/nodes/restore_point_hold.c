@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
 #include "include/check.h"
 #include "include/management.h"
@@ -28,10 +29,8 @@ static struct background_call calls[COMMAND_NODES_MAX];
 static void report_nodes(const char *verb)
 {
     FOR_EACH_NODE (node, hold.members) {
-        char request[MANAGEMENT_LINE_BYTES_MAX];
-        (void)snprintf(request, sizeof request, "manage %u %d moments %s %llu %u", node,
-                       COMMAND_STATUS_DEADLINE_MS, verb, hold.token, (unsigned)hold.number);
-        background_call_start(&calls[node - 1], request);
+        node_request_start(&calls[node - 1], node, COMMAND_STATUS_DEADLINE_MS, "moments %s %llu %u",
+                           verb, hold.token, (unsigned)hold.number);
     }
     background_calls_wait_nodes(calls, hold.members,
                                 clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);

@@ -5,13 +5,13 @@
 #include <sys/random.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/status.h"
 #include "include/check.h"
 
 enum status nodes_ask(unsigned node, const char *line, struct background_call *call)
 {
-    return background_request(call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                              "manage %u %d %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+    return node_request(call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
 }
 
 unsigned long long nodes_generate_token(void)

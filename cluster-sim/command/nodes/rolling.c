@@ -13,6 +13,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
@@ -127,10 +128,8 @@ static void suspend_spares(const struct cluster *cluster, unsigned seconds)
     static struct background_call calls[COMMAND_NODES_MAX];
     const node_set nodes = cluster->spares != 0 ? cluster->members : 0;
     FOR_EACH_NODE (node, nodes) {
-        char request[64];
-        (void)snprintf(request, sizeof request, "manage %u %d roster suspend-spare %u", node,
-                       COMMAND_STATUS_DEADLINE_MS, seconds);
-        background_call_start(&calls[node - 1], request);
+        node_request_start(&calls[node - 1], node, COMMAND_STATUS_DEADLINE_MS,
+                           "roster suspend-spare %u", seconds);
     }
     background_calls_wait_nodes(calls, nodes,
                                 clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);

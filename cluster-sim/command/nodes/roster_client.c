@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/background_process.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/network/owner_client.h"
 #include "cluster-sim/command/nodes/agent_roster.h"
 #include "cluster-sim/command/nodes/rolling.h"
@@ -41,8 +42,7 @@ void roster_client_route(unsigned node, struct owner_client *client)
 static enum status ask(unsigned node, const char *line)
 {
     if (routes[node] == NULL) {
-        return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                                  "manage %u %d %s", node, COMMAND_MANAGEMENT_DEADLINE_MS, line);
+        return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
     }
     struct owner_reply reply;
     const enum status result =

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/management.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/first_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/qemu.h"
@@ -271,10 +272,8 @@ static void ask_through_switch(const struct cluster *cluster, struct cluster_sta
 {
     background_call_start(&calls[0], "info");
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
-        char request[64];
-        snprintf(request, sizeof request, "manage %u %d status", node, COMMAND_STATUS_DEADLINE_MS);
         if (status->nodes[node].pid != 0) {
-            background_call_start(&calls[node], request);
+            node_request_start(&calls[node], node, COMMAND_STATUS_DEADLINE_MS, "status");
         } else {
             calls[node].descriptor = -1;
             calls[node].status = STATUS_CLOSED;
@@ -376,7 +375,7 @@ static void find_older_joiner(const struct cluster *cluster, struct cluster_stat
         joining += status->nodes[node].need == NEED_TIME && !status->nodes[node].voter;
     }
     if (joining == 0 || status->leader == 0 ||
-        background_request(&call, COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d moments", status->leader, COMMAND_STATUS_DEADLINE_MS) != STATUS_OK) {
+        node_request(&call, status->leader, COMMAND_STATUS_DEADLINE_MS, "moments") != STATUS_OK) {
         return;
     }
     const char *named = strstr(call.text, " older ");
@@ -520,8 +519,7 @@ static bool last_sender_runs_world(struct cluster_status *status)
     status_ask_background(status);
     const unsigned sender = status->world_sender;
     if (sender == 0 ||
-        background_request(&calls[sender], COMMAND_STATUS_DEADLINE_MS + 500, "manage %u %d status",
-                           sender, COMMAND_STATUS_DEADLINE_MS) != STATUS_OK) {
+        node_request(&calls[sender], sender, COMMAND_STATUS_DEADLINE_MS, "status") != STATUS_OK) {
         return false;
     }
     struct node_status *node = &status->nodes[sender];

@@ -14,7 +14,7 @@
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/disks/lost_files.h"
 #include "cluster-sim/command/disks/page_rescue.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/host_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
@@ -507,10 +507,9 @@ void world_source_keep(struct world_source *source)
         return;
     }
     source->keep_ms = now_ms + COMMAND_BACKUP_KEEP_MS;
-    enum status status = background_request(
-        &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-        "manage %u %d keep-checkpoint %llu", (unsigned)source->boot.node_number,
-        COMMAND_MANAGEMENT_DEADLINE_MS, (unsigned long long)source->record.epoch);
+    enum status status =
+        node_request(&call, (unsigned)source->boot.node_number, COMMAND_MANAGEMENT_DEADLINE_MS,
+                     "keep-checkpoint %llu", (unsigned long long)source->record.epoch);
     (void)status; /* what is overwritten does not verify */
 }
 

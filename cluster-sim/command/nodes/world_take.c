@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/status.h"
@@ -18,9 +18,8 @@ static enum status keep_checkpoint(unsigned node, uint64_t epoch, char reason[RE
     static struct background_call call;
     uint64_t deadline_ms = clock_ms() + COMMAND_BACKUP_CHECKPOINT_MS;
     for (;;) {
-        enum status status = background_request(
-            &call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d keep-checkpoint %llu", node,
-            COMMAND_MANAGEMENT_DEADLINE_MS, (unsigned long long)epoch);
+        enum status status = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS,
+                                          "keep-checkpoint %llu", (unsigned long long)epoch);
         if (status != STATUS_OK) {
             text_copy(reason, REASON_BYTES_MAX, call.sentence);
             return status;
@@ -40,9 +39,8 @@ static enum status keep_checkpoint(unsigned node, uint64_t epoch, char reason[RE
 static void release_checkpoint(unsigned node)
 {
     static struct background_call call;
-    enum status status = background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
-                                            "manage %u %d keep-checkpoint none", node,
-                                            COMMAND_MANAGEMENT_DEADLINE_MS);
+    enum status status =
+        node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "keep-checkpoint none");
     (void)status; /* it lets go by itself a little later */
 }
 

@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/start.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/rolling.h"
@@ -52,9 +52,8 @@ static bool probe(const struct cluster *cluster, const uint8_t address[4],
         sleep_ms(round > 0 ? PROBE_MS : 0);
         FOR_EACH_NODE (node, cluster->members) {
             if (status.nodes[node].answered &&
-                background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                                   "manage %u %d arp %s", node, COMMAND_MANAGEMENT_DEADLINE_MS,
-                                   text) == STATUS_OK &&
+                node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "arp %s", text) ==
+                    STATUS_OK &&
                 round > 0) {
                 has_asked = true;
                 (void)sscanf(call.text, "holder %17[0-9a-f:]", holder);

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
@@ -75,9 +75,8 @@ static bool report(unsigned node, const struct time_server *server)
         snprintf(reported, sizeof reported, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3],
                  server->port);
     }
-    return background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500,
-                              "manage %u %d time-server %s", node, COMMAND_MANAGEMENT_DEADLINE_MS,
-                              reported) == STATUS_OK;
+    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "time-server %s", reported) ==
+           STATUS_OK;
 }
 
 static bool is_bare_metal(unsigned node)
@@ -106,9 +105,8 @@ static enum outcome tell_agent(const struct cluster *cluster, unsigned node, con
     static struct background_call call;
     if (!is_bare_metal(node)) {
         progress("node %u is not known as bare metal, so it keeps using its host's clock", node);
-    } else if (background_request(&call, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
-                                  "manage %u %d agent set-time-server %s", node,
-                                  COMMAND_AGENT_END_MS, shown) != STATUS_OK) {
+    } else if (node_request(&call, node, COMMAND_AGENT_END_MS, "agent set-time-server %s", shown) !=
+               STATUS_OK) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "ntp failed at node %u: %s; when that is fixed: %s ntp %s %s", node,
                             call.sentence, command_name(), cluster->shown, shown);

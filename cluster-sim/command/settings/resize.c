@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/history/nodes.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -267,8 +267,7 @@ static enum outcome grow_world(const struct cluster *cluster)
     do {
         status_collect(cluster, &status);
         if (status.host != 0 &&
-            background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + 500, "manage %u %d grow",
-                               status.host, COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
+            node_request(&call, status.host, COMMAND_MANAGEMENT_DEADLINE_MS, "grow") == STATUS_OK) {
             report(cluster);
             return OUTCOME_OK;
         }

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
@@ -19,9 +19,7 @@ static char setting[VLAN_TEXT_BYTES];
 
 static enum status ask_agent(unsigned node, const char *verb)
 {
-    return background_request(&call, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
-                              "manage %u %d agent %s %s", node, COMMAND_AGENT_END_MS, verb,
-                              setting);
+    return node_request(&call, node, COMMAND_AGENT_END_MS, "agent %s %s", verb, setting);
 }
 
 static enum outcome check_node(const struct cluster *cluster, unsigned node)

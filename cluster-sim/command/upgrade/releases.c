@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/history/nodes.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/kernel.h"
 
 static struct past past;
@@ -75,9 +76,8 @@ static enum outcome drop_all(const struct cluster *cluster, const struct cluster
 {
     if (past.count == 0 && !past.is_new_format) {
         /* So that none keeps itself before the first older node is there. */
-        enum status result = background_request(
-            &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-            "manage %u %d moments drop all", status->leader, COMMAND_MANAGEMENT_DEADLINE_MS);
+        enum status result =
+            node_request(&call, status->leader, COMMAND_MANAGEMENT_DEADLINE_MS, "moments drop all");
         (void)result; /* if a node then refuses its disk, the upgrade is rolled back */
         return OUTCOME_OK;
     }

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/rolling.h"
 
 enum { POLL_MS = 100 };
@@ -64,8 +65,7 @@ enum outcome upgrade_finalize(const struct cluster *cluster)
     const uint64_t deadline_ms = clock_ms() + COMMAND_UPGRADE_NODE_MS;
     for (unsigned node; (node = find_pending(cluster)) != 0; status_collect(cluster, &status)) {
         const enum status result =
-            background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                               "manage %u %d finalize", node, COMMAND_MANAGEMENT_DEADLINE_MS);
+            node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "finalize");
         if (clock_ms() > deadline_ms) {
             return outcome_fail(
                 OUTCOME_TIMED_OUT,

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
 
@@ -186,9 +187,8 @@ static enum outcome update_files(const struct cluster *cluster, unsigned node)
 /* A failure is not final: the node may not be ready, or may have hung just now. */
 static void confirm(struct node_status *about, unsigned node)
 {
-    if (background_request(&call, COMMAND_AGENT_END_MS + COMMAND_AGENT_MARGIN_MS,
-                           "manage %u %d agent kernel confirm %s", node, COMMAND_AGENT_END_MS,
-                           target) == STATUS_OK) {
+    if (node_request(&call, node, COMMAND_AGENT_END_MS, "agent kernel confirm %s", target) ==
+        STATUS_OK) {
         about->kernel.is_trial = false;
     } else {
         about->need = NEED_LOOK;
@@ -201,10 +201,8 @@ static void confirm(struct node_status *about, unsigned node)
 static void extend_trial(unsigned node)
 {
     static uint64_t due_ms[COMMAND_NODES_MAX + 1];
-    if (clock_ms() >= due_ms[node] &&
-        background_request(&call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS,
-                           "manage %u %d agent kernel extend", node,
-                           COMMAND_MANAGEMENT_DEADLINE_MS) == STATUS_OK) {
+    if (clock_ms() >= due_ms[node] && node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS,
+                                                   "agent kernel extend") == STATUS_OK) {
         due_ms[node] = clock_ms() + EXTEND_MS;
     }
 }

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/rootfs/boot/first_boot.h"
 #include "cluster-sim/command/rootfs/boot/limits.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
@@ -36,9 +36,8 @@ static enum outcome await_python(struct steps *steps)
     uint64_t deadline_ms = clock_ms() + FIRST_BOOT_PYTHON_MS;
     TRY(cluster_enter(&steps->bootstrap, BOOTSTRAP));
     /* Each epoch costs the pages that it writes once more. */
-    enum status status = background_request(
-        &call, COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS, "manage 1 %d dirty-age %d",
-        COMMAND_MANAGEMENT_DEADLINE_MS, FIRST_BOOT_EPOCH_US);
+    enum status status =
+        node_request(&call, 1, COMMAND_MANAGEMENT_DEADLINE_MS, "dirty-age %d", FIRST_BOOT_EPOCH_US);
     (void)status; /* then it is slower */
     for (;;) {
         TRY(system_ask(&steps->bootstrap, "create", &look));
