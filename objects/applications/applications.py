@@ -96,22 +96,27 @@ def is_due(path: str) -> bool:
     """Whether `eidolon run` of this file will deploy something. The command asks that."""
     with open(path, "rb") as file:
         text = file.read()
-    application = modules.application_of(modules.project_of_script(path), text)
+    application = modules.application_of_script(path, text)
     if application is None:
         return False
     sources = application.read(modules.project_of_script(path), path, text)
     return bool(application.changes(sources) or adoption.find_copies(application, sources))
 
 
+def tests_name(node: Any) -> bool:
+    return type(node) is ast.If and "__name__" in statements.inputs_of(node.test)
+
+
 def split_script(file: File, classes: Iterable[str] = ()) -> tuple[bytes, list[Any]]:
     """Return the part of a program's file that counts as a module, and the other statements.
 
     `classes`: those that it has defined so far, which it may now import or have renamed."""
+    nodes = [node for node in file.nodes if not tests_name(node)]
     wanted = {*classes, "*"} if classes else set()
-    needed = file.needed_by_classes(file.module_nodes)[0]
-    needed |= {node for node in file.module_nodes if statements.bound_by(node) & wanted}
+    needed = file.needed_by_classes(nodes)[0]
+    needed |= {node for node in nodes if statements.bound_by(node) & wanted}
     end = max((node.end_lineno for node in needed), default=0)
-    rest = [node for node in file.nodes if statements.is_main_guard(node) or node.lineno > end]
+    rest = [node for node in file.nodes if tests_name(node) or node.lineno > end]
     lines = file.text.splitlines(True)[:end]
     for node in rest:
         lines[node.lineno - 1:node.end_lineno] = [b"\n"] * (node.end_lineno - node.lineno + 1)
@@ -188,13 +193,19 @@ class Application(modules.Program):  # type: ignore[misc]
         super().finish_import(names)
         self.functions.update(revision.functions_of(names, names))
 
+    def follow_session(self) -> None:
+        """Its modules see the path and the arguments of the program that runs."""
+        self.use_path(sys.path)
+        self.call(setattr, sys, "argv", sys.argv[:])
+
     def share(self, name: str) -> None:
         """Import a module for the calling thread's program."""
         own, is_running = sys.modules, getattr(modules.current, "application", None) is self
         if is_running:
             lend(own, self.modules, is_library)
-            self.use_path(sys.path)
-        own[name] = self.call(imports.bootstrap._gcd_import, name)
+            self.follow_session()
+        imports.bootstrap._call_with_frames_removed(self.call, __import__, name)
+        own[name] = self.modules[name]
         lend(self.modules, own, lambda top, module: is_running or is_library(top, module)
              or top == name.partition(".")[0])
 
@@ -266,6 +277,9 @@ class Application(modules.Program):  # type: ignore[misc]
 
             try:
                 self.call(self.deployment.run, work, None if copies else self)
+            except SystemExit:  # which prints no note
+                say(f"a module has called sys.exit. {deployment.FAILURE}")
+                raise
             finally:
                 self.deployment = None
             return report
@@ -280,7 +294,7 @@ class Application(modules.Program):  # type: ignore[misc]
                 "deployed: existing objects keep their code")
             return None
         self.is_run = True
-        self.use_path(sys.path)
+        self.follow_session()
         for name, changes in self.deploy(sources).items():
             title = self.sources[name][0].removeprefix(os.path.dirname(path) + "/")
             say(f"deployed {title}{': ' * bool(changes)}{', '.join(changes)}")
@@ -293,13 +307,17 @@ class Application(modules.Program):  # type: ignore[misc]
         self.share(name := name_of_script(path))
         names.update(item for item in vars(sys.modules[name]).items() if item[0][:2] != "__")
         file = File(path, text)
-        rest = [node for node in file.nodes if node not in file.module_nodes]
+        rest = [node for node in file.nodes if tests_name(node)]
         if name in self.scripts:
             rest = split_script(file, self.classes_of(name))[1]
         if split := split_variables(file, rest):
             say(f"{os.path.basename(path)}: the code after its classes has its own copy of "
                 f"{', '.join(sorted(split))}; use an attribute of a class or of a module instead")
         return file.compile(rest)  # type: ignore[no-any-return]
+
+
+for method in Application.execute, Application.share:  # tracebacks leave these out
+    method.__code__ = method.__code__.replace(co_filename="<frozen importlib._bootstrap>")
 
 
 def say(text: str) -> None:

@@ -14,6 +14,7 @@ from _sessions import heap, imports, modules, redefinition, revision, statements
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 
+FAILURE = "Nothing was deployed: the application has its previous code."
 TABLE_ITEMS_MAX = 10_000  # of a variable whose items an undo restores
 CONTAINERS = (list, dict, set, collections.defaultdict, collections.Counter,
               collections.OrderedDict, collections.deque)
@@ -36,7 +37,7 @@ def restore_class(cls: type, _: None, __: None, saved: dict[str, Any]) -> None:
 
 class Deployment(update.Transaction):  # type: ignore[misc]
     def __init__(self, application: Any, sources: dict[str, Any]) -> None:
-        super().__init__("Nothing was deployed: the application has its previous code.")
+        super().__init__(FAILURE)
         self.application, self.old_sources, self.sources = application, application.sources, sources
         self.thread = _thread.get_ident()
         self.waiting = application.loaded()
@@ -69,7 +70,8 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         for value in revision.values_of(names, names):
             if type(value) in CONTAINERS and len(value) <= TABLE_ITEMS_MAX:
                 self.containers.append(value)
-                self.saved.add_content(value)
+                self.application.functions.update(
+                    revision.functions_among(self.saved.add_content(value), self.application))
 
     def note_leaving(self, module: str, names: dict[str, Any]) -> None:
         """An assignment that moves to another module takes its values with it."""

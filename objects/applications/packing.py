@@ -11,6 +11,7 @@ import _thread
 import collections
 import copyreg
 import dis
+import gc
 import io
 import os
 import threading
@@ -275,6 +276,8 @@ class Packer(values.Packer):  # type: ignore[misc]
             return self.by_name(thing, *places[id(thing)]) or NotImplemented
         if issubclass(kind, types.MethodType) and (name := name_of_method(thing)):
             return getattr, (thing.__self__, name)
+        if issubclass(kind, types.MappingProxyType):  # it remains a view of the same table
+            return values.make_view, tuple(gc.get_referents(thing))
         if kind is Table:
             return self.of_table(thing.table)
         if kind in (collections.defaultdict, collections.OrderedDict, collections.Counter) and (

@@ -37,6 +37,14 @@ def functions_of(names: dict[str, Any], wanted: Iterable[str]) -> list[Any]:
             if function.__globals__.get("__program__") is names["__program__"]]
 
 
+def functions_among(items: Iterable[Any], program: object) -> list[Any]:
+    """Those of a program in a table where decorators register them, alone or in tuples."""
+    parts = [part for item in items for part in (item if type(item) is tuple else [item])]
+    return [function for part in filter(callable, parts)
+            for function in redefinition.functions_behind(part)
+            if function.__globals__.get("__program__") is program]
+
+
 def registered_as(item: Any) -> Any:
     """Equal for what a decorator has put into a list in two runs of one definition.
 
@@ -45,8 +53,9 @@ def registered_as(item: Any) -> Any:
         return tuple(map(registered_as, item))
     if isinstance(item, type):
         return item.__module__, item.__qualname__
-    places = {(id(one.__globals__), one.__code__.co_qualname)
-              for one in redefinition.functions_behind(item)}
+    places = {(id(function.__globals__), function.__code__.co_qualname)
+              for part in (item, *heap.attributes(item).values())
+              for function in redefinition.functions_behind(part)}
     return places or (item if type(item) in (str, int) else id(item))
 
 
@@ -233,6 +242,8 @@ class Revision:
                 redefinition.assign(self.deployment, function, "__doc__",
                                     ast.get_docstring(changed, clean=False))
                 self.note_patched(code.co_qualname)
+                if any(type(one) is ast.ClassDef for one in ast.walk(changed)):
+                    self.note(f"the classes that {code.co_qualname} has made keep their code")
         return True
 
     def patch_closures(self) -> None:
@@ -278,7 +289,7 @@ class Revision:
 
     def run(self, node: Any, bound: set[str]) -> None:
         deployment, names = self.deployment, self.names
-        before = dict(names) if "*" in bound else {name: names.get(name, MISSING) for name in bound}
+        before = dict(names)
         lists = [(one, len(one)) for one in deployment.containers if type(one) is list]
         forget_validators()
         self.new.run([node], names)
@@ -290,12 +301,17 @@ class Revision:
             self.starred |= bound | self.offered_by(node)
         elif not bound and self.has_effect(node):
             self.note(f"line {node.lineno} has run")
+            bound = {name for name, old in before.items()  # as by `exec`
+                     if old is not names.get(name) and is_defined_at(old, self.module, name)}
+        registered = functions_among((one for items, length in lists for one in items[length:]),
+                                     deployment.application)
         deployment.application.functions.update(functions_of(names, bound))
-        if isinstance(node, DEFINITIONS) and node.name != "_":
+        is_repeated = isinstance(node, DEFINITIONS) and node.name in before
+        if is_repeated and node.name != "_":
             self.drop_registrations(lists)
         for name in sorted(bound & names.keys()):
             self.rebind(name, before.get(name, MISSING), node)
-        self.pass_on(node, functions_of(names, bound))
+        self.pass_on(node, registered + functions_of(names, bound))
         if type(node) in IMPORTS:
             bound = {name for name in bound if (id(names), name) in deployment.changed}
         self.reassigned |= bound

@@ -107,6 +107,10 @@ class SharingTest(ProjectTest):
         self.assertEqual(self.deploy({}, main="shop.py"), "[1]\n")
         self.check("__import__('shop').log", [1])
 
+    def test_statements_before_the_classes_see_the_name_and_arguments_of_the_program(self):
+        source = "from sys import argv\nif __name__ == '__main__': print(argv)\nelse: pass\n"
+        self.assertEqual(self.deploy({"main.py": source + SHOP}), f"['{PROJECT}/main.py']\n")
+
     def test_variable_that_both_parts_of_a_program_use_is_reported(self):
         self.assertIn("has its own copy of total",
                       self.deploy({"main.py": SHOP + "Shop().order()\nprint(total)"}))
@@ -126,6 +130,17 @@ class SharingTest(ProjectTest):
         self.assertEqual(self.deploy({}), "(2, 2, 80, 19)\n")
         self.assertEqual(self.deploy({"main.py": source.replace("19", "21")}),
                          "deployed main.py: TAX assigned again\n(3, 3, 80, 21)\n")
+
+    def test_session_notices_that_its_project_has_become_an_application(self):
+        for source in SHOP.replace("eidolon.application()", ""), SHOP.replace("old", "new"):
+            self.write({"shop.py": source, "main.py": MAIN})
+            self.run_source(f"__import__('eidolon').run('{PROJECT}/main.py')")
+        self.check("root.shop.name(), type(root.shop) is shop.Shop", ("new", True))
+
+    def test_traceback_of_an_import_has_only_the_frames_of_the_project(self):
+        output = self.try_run({"shop.py": SHOP + "1 / 0", "main.py": MAIN})[0]
+        self.assertIn("ZeroDivisionError", output)
+        self.assertNotIn("importlib", output)
 
     def test_reload_deploys(self):
         self.write({"shop.py": SHOP}, "/lib")
@@ -405,6 +420,8 @@ class DeploymentTest(ProjectTest):
         self.deploy({"shop.py": source.replace("old", "new") + "    def more(self): pass"})
         self.check("[function() for _, function in shop.routes], shop.step()",
                    (["new", "new"], ("new", 2)))
+        self.deploy({"shop.py": source.replace("index()", "index(n=1)")})
+        self.check("[function() for _, function in shop.routes]", ["old", "old"])
 
     def test_functions_with_one_name_stay_distinct(self):
         source = textwrap.dedent("""
@@ -425,6 +442,22 @@ class DeploymentTest(ProjectTest):
         self.deploy({"shop.py": WALLET % 1 + "Shop.rate = 1", "main.py": MAIN})
         self.refused({"shop.py": WALLET % 1 + "Shop.rate = Shop.tax = 2\n1 / 0"}, "ZeroDivision")
         self.check("root.shop.rate, hasattr(root.shop, 'tax')", (1, False))
+
+    def test_exit_during_a_deployment_is_reported(self):
+        self.deploy({"shop.py": WALLET % 1, "main.py": MAIN})
+        output = self.try_run({"shop.py": WALLET % 1 + "raise SystemExit"})[0]
+        self.assertIn("Nothing was deployed", output)
+
+    def test_class_from_exec_is_deployed_and_one_from_a_function_is_reported(self):
+        source = application("""
+            exec("@eidolon.update\\nclass Shop: name = lambda self: 'old'")
+            def make():
+                class Local: name = "old"
+            """)
+        self.deploy({"shop.py": source, "main.py": MAIN})
+        self.assertIn("make has made keep their code",
+                      self.deploy({"shop.py": source.replace("old", "new")}))
+        self.check("root.shop.name()", "new")
 
     def test_deployment_after_a_crashed_one_says_so(self):
         self.deploy({"shop.py": WALLET % 1, "main.py": MAIN})

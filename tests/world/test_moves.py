@@ -105,11 +105,14 @@ KINDS = {
         """,
     "shared": """
         class Policy: pass
-        DEFAULT = Policy()
+        DEFAULT, table = Policy(), {}
+        VIEW = __import__("types").MappingProxyType(table)
         class Thing:
             policy = DEFAULT
             def __init__(self): Thing.policy, self.first = Policy(), DEFAULT
-            def works(self): return self.first is DEFAULT is not Thing.policy
+            def works(self):
+                table[len(table)] = 0
+                return self.first is DEFAULT is not Thing.policy and VIEW == table
         """,
     "variables": """
         import sqlite3

@@ -271,6 +271,13 @@ def application_of(project: str, text: bytes) -> Any:
     return imports.own_part("applications").find(project, text) if is_possible else None
 
 
+def application_of_script(path: str, text: bytes) -> Any:
+    """The project's files may have changed since this session has last looked at them."""
+    if current is not None:
+        current.plain_projects.clear()
+    return application_of(project_of_script(path), text)
+
+
 # --- Importing
 
 

@@ -195,7 +195,7 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     names.update(__file__=path, __doc__=None)
     say_runs(" ".join([name, *map(str, arguments)]))
     session.current().session.program.script = path, text
-    if application := modules.application_of(modules.project_of_script(path), text):
+    if application := modules.application_of_script(path, text):
         code = application.run(path, text, names) or code
     notify_control(None, None)
     exec(code, names)
