@@ -15,8 +15,8 @@ from collections.abc import Callable, Iterator
 from types import FunctionType, ModuleType
 from typing import Any
 
-from _sessions import applications, arrival, heap, modules, redefinition, revision, snapshot
-from _sessions import statements, update, values
+from _sessions import (applications, arrival, classes, heap, modules, redefinition, revision,
+                       snapshot, statements, values)
 from _sessions.heap import MISSING
 from _sessions.revision import member_at
 from _sessions.statements import File
@@ -62,7 +62,7 @@ def is_alike(live: Any, fresh: Any) -> bool:
     """Whether the source gives the same thing, but for attributes that can be assigned."""
     if not isinstance(live, type) or not isinstance(fresh, type):
         return type(live).__qualname__ == type(fresh).__qualname__ and (
-            update.fingerprint(live) == update.fingerprint(fresh))
+            classes.fingerprint(live) == classes.fingerprint(fresh))
     return outline_of(live) == outline_of(fresh)
 
 

@@ -10,7 +10,7 @@ import collections
 from types import ModuleType
 from typing import Any
 
-from _sessions import heap, imports, modules, redefinition, revision, statements, update
+from _sessions import classes, heap, imports, modules, redefinition, revision, statements, update
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 
@@ -112,8 +112,8 @@ class Deployment(update.Transaction):  # type: ignore[misc]
             self.collect()
         for cls in self.removed:
             if cls not in update.retired and heap.instances(heap.subclasses([cls])):
-                raise update.refusal(cls, f"{cls.__module__} no longer defines it, but it has "
-                                     f"instances. To rename it, write `{cls.__name__} = NEW_NAME`")
+                raise classes.refusal(cls, f"{cls.__module__} no longer defines it, but it has "
+                                      f"instances. To rename it, write `{cls.__name__} = NEW_NAME`")
         for cls in self.revised_classes():
             update.check_other_interpreters(cls)
             self.records += update.read_records(cls)

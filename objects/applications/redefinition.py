@@ -14,7 +14,7 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
-from _sessions import heap, modules, snapshot, statements, update
+from _sessions import classes, heap, modules, snapshot, statements, update
 from _sessions.heap import MISSING, Private
 
 OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__name__",
@@ -107,7 +107,7 @@ def has_same_layout(cls: type, definition: type) -> bool:
 def kept_names(cls: type, definition: type, unchanged: set[str], old_body: list[Any],
                body: list[Any]) -> set[str]:
     """The attributes that keep their values. `unchanged`: those whose statements need not run."""
-    by_rule = set(update.state_names(cls, definition))
+    by_rule = set(classes.state_names(cls, definition))
     if "__keep__" in vars(definition):
         return by_rule
     old, new = vars(cls), vars(definition)
@@ -118,9 +118,9 @@ def kept_names(cls: type, definition: type, unchanged: set[str], old_body: list[
             and may_hold_state(new[name])}
     kept |= {name for name in statements.mangled(unchanged, cls) & old.keys() & new.keys()
              if is_data(old[name]) and is_data(new[name])}
-    kept |= (by_rule - bound) | (by_rule & update.assigned_names(cls))
+    kept |= (by_rule - bound) | (by_rule & classes.assigned_names(cls))
     # Those that the running program has set, as a base's method does with `cls.count += 1`.
-    set_by_bases = set().union(*(update.assigned_names(base, "__init_subclass__")
+    set_by_bases = set().union(*(classes.assigned_names(base, "__init_subclass__")
                                  for base in cls.__mro__ if modules.program_of_class(base)))
     kept |= {name for name in old.keys() - bound - was_bound
              if not name[:1] == name[-1:] == "_" and is_data(old[name])
@@ -131,7 +131,7 @@ def kept_names(cls: type, definition: type, unchanged: set[str], old_body: list[
 def concerns_instances(cls: type, definition: type) -> bool:
     """Whether they must be checked or rehashed, even without a conversion."""
     is_hashed_alike = all(
-        update.fingerprint(getattr(cls, name)) == update.fingerprint(getattr(definition, name))
+        classes.fingerprint(getattr(cls, name)) == classes.fingerprint(getattr(definition, name))
         for name in ("__hash__", "__eq__"))
     was_abstract, is_abstract = (bool(getattr(one, "__abstractmethods__", None))
                                  for one in (cls, definition))
@@ -143,7 +143,7 @@ def concerns_instances(cls: type, definition: type) -> bool:
 class Redefinition(update.Update):  # type: ignore[misc]
     def __init__(self, transaction: Any, cls: Any, definition: Any) -> None:
         """Changes nothing yet, but raises if the definition is refused."""
-        update.check_version(cls, definition)
+        classes.check_version(cls, definition)
         transaction.records += update.read_records(cls)
         super().__init__(transaction, cls, Private([cls]))
         self.family += heap.subclasses([definition])[1:]  # those that took it for their base

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from _sessions import heap, modules, redefinition, statements, update
+from _sessions import classes, heap, modules, redefinition, statements, update
 from _sessions.heap import MISSING, Private
 from _sessions.statements import IMPORTS, File
 
@@ -219,7 +219,7 @@ class Revision:
         return [one for one in heap.referrers([self.names])
                 if code and type(one) is FunctionType and one.__globals__ is self.names
                 and one.__code__.co_qualname == code.co_qualname
-                and update.instructions_of(one.__code__) == update.instructions_of(code)]
+                and classes.instructions_of(one.__code__) == classes.instructions_of(code)]
 
     def patch(self, old: Any, new: Any) -> bool:
         """For statements with the same shape. False: the new one must run instead."""
@@ -345,7 +345,7 @@ class Revision:
             len(file.functions.get(name, ())) > 1 for file in (self.old, self.new))
         is_merged = self.old.path and not is_overloaded  # else `old` is another definition's
         new = self.merge(old, names[name], name) if is_merged else names[name]
-        names[name] = old if update.is_equal(old, new) else new
+        names[name] = old if classes.is_equal(old, new) else new
         has_moved = type(node) in IMPORTS and type(old) is type(new) is FunctionType
         is_function = isinstance(node, statements.FUNCTIONS) or has_moved and (
             old.__name__ == new.__name__)
@@ -391,12 +391,12 @@ class Revision:
         for one in sorted(assigned.difference(getattr(old, "_member_names_", ()))):
             before, after = vars(old).get(one, MISSING), vars(new).get(one, MISSING)
             is_code = one in unchanged and not redefinition.is_data(after)
-            if not is_code and not update.is_equal(before, after):
+            if not is_code and not classes.is_equal(before, after):
                 self.deployment.changed.add((id(old), one))
                 self.note(f"{name}.{one} {'added' if before is MISSING else 'assigned again'}")
-        version, upgrade = update.version_of(old), vars(new).get("__upgrade__")
-        if version is not None and version == update.version_of(new) and upgrade is not None:
-            if update.fingerprint(upgrade) != update.fingerprint(vars(old).get("__upgrade__")):
+        version, upgrade = classes.version_of(old), vars(new).get("__upgrade__")
+        if version is not None and version == classes.version_of(new) and upgrade is not None:
+            if classes.fingerprint(upgrade) != classes.fingerprint(vars(old).get("__upgrade__")):
                 self.note(f"{name}.__upgrade__ does not run until __version__ rises")
 
     def redefine(self, cls: Any, definition: Any, kept: set[str], old_body: list[Any]) -> bool:

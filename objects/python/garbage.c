@@ -82,12 +82,16 @@ static bool take(PyGC_Head *head)
     return true;
 }
 
-static int follow_all(PyObject *object, void *limit)
+static int follow_any(PyObject *object, void *limit)
 {
-    if (PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0 &&
-        !PyModule_Check(object))
+    if (PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0)
         (void)take(_Py_AS_GC(object));
     return slice_weight >= *(Py_ssize_t *)limit;
+}
+
+static int follow_all(PyObject *object, void *limit)
+{
+    return PyModule_Check(object) ? 0 : follow_any(object, limit);
 }
 
 /* Classes and functions lead to everything, as modules do. */
@@ -167,7 +171,7 @@ PyObject *garbage_collect_from(PyObject *module, PyObject *objects)
         return PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL) == 0 ? Py_NewRef(Py_False) : NULL;
     STATE->collecting = true;
     begin_slice();
-    (void)PyList_Type.tp_traverse(objects, follow_all, &limit);
+    (void)PyList_Type.tp_traverse(objects, follow_any, &limit);
     end_slice(follow_all, limit);
     (void)PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL);
     bool has_survived = collect_slice(_Py_AS_GC(names));

@@ -1,5 +1,6 @@
 /* The format of an installed disk's two kernel slots, and of GRUB's environment. Written by the
- * command and by replicate/agent/slots.c; read by GRUB (cluster-sim/command/install/media/boot_script.h).
+ * command and by replicate/agent/slots.c; read by GRUB
+ * (cluster-sim/command/install/media/boot_script.h).
  *
  * A slot is one header block, then the kernel's ELF file. The header and the environment both have
  * the form of a GRUB environment block. GRUB boots the good slot of the highest generation. The

@@ -1,4 +1,4 @@
-/* The tree of an incremental backup, after decryption (cluster-sim/command/backup/repository/tree.h).
+/* The decrypted tree of an incremental backup (cluster-sim/command/backup/repository/tree.h).
  * Input: for each node that is read, a byte of flags, then edits of three bytes each. */
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
 #include "cluster-sim/command/backup/repository/tree.c"

@@ -62,6 +62,9 @@ print(all(one == [number] for number, one in enumerate(kept)))
 import gc
 class Server:
     def serve(self): pass
+root["own.py"] = "import socket\\nclass Own: pass\\nport = socket.create_server(('', 8003))"
+__import__("sys").path.append("/")
+import own
 server, lost = Server(), [listen(8002)]
 server.socket = listen(8001)
 lost.append(lost)
@@ -72,7 +75,8 @@ del lost
         )
         self.run_source("import eidolon; eidolon.stop('other')")
         self.world.rest()
-        told = self.run_source(LISTEN + "listen(8001), listen(8002)\nprint(wholes() - before)")
+        told = self.run_source(LISTEN + "[*map(listen, (8001, 8002, 8003))]\n"
+                               "print(wholes() - before)")
         self.assertEqual(told, "0\n")
 
     def test_old_cycles_that_hold_much_go_before_memory_ends(self):

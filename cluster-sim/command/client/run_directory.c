@@ -40,7 +40,8 @@ bool run_may_be_application(const char *path)
     while (file != NULL && !(has_module && has_name) && ftello(file) < RUN_BYTES_MAX &&
            getline(&line, &room, file) > 0) {
         has_module = has_module || strstr(line, "eidolon") != NULL;
-        has_name = has_name || strstr(line, "update") != NULL || strstr(line, "application") != NULL;
+        has_name =
+            has_name || strstr(line, "update") != NULL || strstr(line, "application") != NULL;
     }
     free(line);
     if (file != NULL) {

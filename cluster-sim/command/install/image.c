@@ -1,5 +1,5 @@
-/* `eidolon image`: writes a boot medium (install/media/boot_medium.h). It is either one node's, with its
- * current kernel and the cluster's keys, or the installer's, without keys. */
+/* `eidolon image`: writes a boot medium (install/media/boot_medium.h). It is either one node's,
+ * with its current kernel and the cluster's keys, or the installer's, without keys. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

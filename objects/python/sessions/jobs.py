@@ -113,11 +113,11 @@ def begin(kind: int, number: int, of_session: int, source_bytes: int, is_own: in
 
 
 def objects_of(own: session.Session) -> list[object]:
-    """Of one that has ended: its names, those of its own modules, and itself."""
+    """Of one that has ended: its names, its own modules with their names, and itself."""
+    found = [module for name, module in list(own.program.modules.items())
+             if type(module) is type(sys) and module is not imports.shared.get(name)]
     own.program.end_session()
-    of_modules = [vars(module) for name, module in list(own.program.modules.items())
-                  if type(module) is type(sys) and module is not imports.shared.get(name)]
-    return [own.names, *of_modules, own]
+    return [own.names, *map(vars, found), *found, own]
 
 
 def collect(of_session: int, done: _thread.LockType) -> None:

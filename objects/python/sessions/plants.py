@@ -55,7 +55,7 @@ def check(words: set[bytes]) -> None:
 def blame(own: session.Session, error: Exception) -> str:
     for name, value in list(own.names.items()):
         try:
-            values.pack(value if name != "__builtins__" else None)
+            values.pack(None if name in ("__builtins__", "__program__") else value)
         except Exception:
             return f"its session had the name {name} before, which cannot be copied"
     return f"its session cannot be copied: {error}"

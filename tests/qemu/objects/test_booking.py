@@ -195,7 +195,7 @@ class Proof(Case):
         files = {name: (self.project / name).read_text() for name in ("hotel.py", "rooms.py")}
         self.edit("hotel.py", "room.taken & dates:", "False:")
         self.edit("rooms.py", "__version__ = 2", "__version__ = 3")
-        self.edit("rooms.py", "self.cents = 100 *", "self.taken.clear()\n        self.cents = 100 *")
+        self.edit("rooms.py", "self.cents = 100 *", "self.taken.clear(); self.cents = 100 *")
         self.assertExit(self.deploy(self.cluster), FAILED, "KeyError", "Nothing was deployed")
         for name, text in files.items():
             (self.project / name).write_text(text)
@@ -236,7 +236,8 @@ class Proof(Case):
         confirmed = [one for client in self.clients for one in client.confirmed]
         nights = collections.Counter(
             (one["stay"]["room"], datetime.date.fromisoformat(one["stay"]["arrival"]["$date"])
-             + datetime.timedelta(days)) for one in confirmed for days in range(one["stay"]["nights"]))
+             + datetime.timedelta(days))
+            for one in confirmed for days in range(one["stay"]["nights"]))
         self.assertEqual(set(nights.values()), {1})
         stored = dict(cluster.evaluate(
             "[(number, one.stay.guest) for number, one in root.hotel.reservations.items()]"))

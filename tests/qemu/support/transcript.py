@@ -2,8 +2,8 @@
 
 In a block fenced as `console`, a line that starts with "$ " is a command, and the lines below it
 are its output. Any number matches any other, and `...` matches any text. A fenced block after
-"Save this as `NAME`:" is a file. One bash runs all commands, in an empty directory in which `build`,
-`docs` and `objects` are this repository's, with `eidolon` in PATH.
+"Save this as `NAME`:" is a file. One bash runs all commands, in an empty directory in which
+`build`, `docs` and `objects` are this repository's, with `eidolon` in PATH.
 """
 import collections
 import contextlib

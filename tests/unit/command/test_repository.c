@@ -1,4 +1,4 @@
-/* Incremental backups (cluster-sim/command/backup/repository/), of a generated world, in real files. */
+/* Incremental backups (cluster-sim/command/backup/repository/) of a generated world, in files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

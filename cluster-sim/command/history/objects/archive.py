@@ -123,8 +123,8 @@ def write_archive(digits: str) -> None:
     if is_object and (failure := trial.failed.get(0) or export.left_out.get(id(entries[0][2]))):
         sys.exit(f"{printable(top)} cannot be copied: {printable(failure[-1])}")
     print_pieces(trial.pieces)
-    if top and getattr(export.packer, "alarms_left", 0):
-        notes.append(f"{export.packer.alarms_left} alarms of other objects are not exported")
+    if top and export.alarms_left():
+        notes.append(f"{export.alarms_left()} alarms of other objects are not exported")
     is_lossy = export.print_notes()
     print(f"- exported {len(entries) - len(trial.failed)} objects and {files} files")
     if trial.failed and not is_lossy:

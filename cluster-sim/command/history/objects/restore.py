@@ -75,7 +75,7 @@ def read_objects(file: Any, at_place: Callable[[Any], Any], byte_code: tuple[int
     known = set(values.classes)
     objects = values.read(file, at_place, arrived, check)
     rehash([one for token, one in list(values.classes.items()) if token not in known
-            and isinstance(one, type) and type(one.__hash__) is types.FunctionType])
+            and isinstance(one, type) and isinstance(one.__hash__, types.FunctionType)])
     return objects
 
 
@@ -327,7 +327,8 @@ class Export:
     def print_notes(self) -> bool:
         """Prints lines `- TEXT` for the user. Then `! incomplete`, if that is the result."""
         losses = list(self.losses())
-        for note in (*notes, *getattr(self.packer, "notes", ()), *self.notes_on_left_out(), *losses):
+        of_packer = getattr(self.packer, "notes", ())
+        for note in (*notes, *of_packer, *self.notes_on_left_out(), *losses):
             print("-", note)
         if losses:
             print("! incomplete")
@@ -346,8 +347,12 @@ class Export:
             lost -= self.places_of(lost, self.entries).keys() - in_tree.keys()
         if names := sorted({type(self.left_out[key][0]).__qualname__ for key in lost}):
             yield printable(f"{len(lost)} instances of your classes are lost: {', '.join(names)}")
-        if self.takes_all and getattr(self.packer, "alarms_left", 0):
-            yield f"{self.packer.alarms_left} alarms are lost: their objects have not come back"
+        if self.takes_all and self.alarms_left():
+            yield f"{self.alarms_left()} alarms are lost: their objects have not come back"
+
+    def alarms_left(self) -> int:
+        count: int = getattr(self.packer, "alarms_left", 0)
+        return count
 
     def notes_on_left_out(self) -> Iterator[str]:
         """By reason, so that many sockets do not hide one database."""
@@ -473,7 +478,7 @@ class Import:
             print(f"the objects of restore point {number} are already back; nothing was changed")
             print("complete")
         elif outcome and not self.only:
-            print(f"all that can come back from restore point {number} is back; nothing was changed")
+            print(f"no more can come back from restore point {number}; nothing was changed")
             print("incomplete")
         else:
             print("sessions", *self.sessions)
