@@ -2,15 +2,16 @@
 
 Pickles name the functions of the first part, so their names and parameters never change.
 
-A module's statements run again, one at a time. One that uses `root`, starts a thread or sets an
-alarm stops there, since its effect arrives with the objects. One that raises is skipped, too: its
-variables arrive as values, and `require` fails if anything is missing."""
+A module's statements run again, one at a time. One that uses `root`, starts a thread, sets an
+alarm or empties a file stops there, since it has had its effect. One that raises is skipped, too:
+its variables arrive as values, and `require` fails if anything is missing."""
 
 from __future__ import annotations
 
 import _thread
 import ast
 import io
+import os
 import sys
 from collections.abc import Iterator
 from types import ModuleType
@@ -154,6 +155,14 @@ def is_needless(node: Any, scalars: dict[str, Any]) -> bool:
     return any(type(one) in (ast.Call, ast.Attribute, ast.Subscript) for one in ast.walk(node))
 
 
+def open_without_loss(file: Any, mode: str = "r", *arguments: Any, **keywords: Any) -> Any:
+    """Stands for `open` in a module while that runs again."""
+    is_emptied = "w" in mode and not isinstance(file, int) and os.path.isfile(file)
+    if is_emptied and _thread.get_ident() in tree.barred_threads:
+        raise tree.Barred
+    return open(file, mode, *arguments, **keywords)
+
+
 class Rebuild:
     """It takes the place of the new program's deployment, so `eidolon.update` does nothing."""
 
@@ -194,11 +203,13 @@ class Rebuild:
         file = File(*(self.program.script if name == "__main__" else self.program.sources[name]))
         is_program = name == "__main__" or name in self.description["unfinished"]
         scalars = self.description["variables"].get(name, {})
-        names.update(scalars)
+        names.update({"open": open_without_loss, **scalars})
         revision.forget_validators()
         for node in declarations(file) if is_program else file.nodes:
             if not is_needless(node, scalars):
                 self.attempt(name, node.lineno, file.run, [node], names)
+        if names.get("open") is open_without_loss:
+            del names["open"]
         self.program.finish_import(names)
 
     def attempt(self, module: str, line: int, function: Any, *arguments: object) -> None:

@@ -227,6 +227,15 @@ class MovesTest(ProjectTest):
         self.assert_complete(self.move(other_byte_code=True))
         self.check("root.things[0].works(), root.things[1].rate, 'ran' in root", (True, 2, False))
 
+    def test_module_that_runs_again_empties_no_file(self):
+        self.deploy({"main.py": "import shop\nroot.shop = shop.Shop()",
+                     "shop.py": "log = open('/log', 'w')\nclass Shop:\n def f(self): return 1"})
+        self.source = self.world
+        self.new_world()
+        self.run_source("root.log = 'only copy'")
+        self.assertRegex(self.move(self.world), r"(?s)becomes None.*\ncomplete")
+        self.check("root.log, root.shop.f()", ("only copy", 1))
+
     def test_byte_code_of_another_python_is_refused(self):
         self.run_source("class Prompt:\n def f(self): pass\nroot.a = Prompt()")
         self.assertIn("byte code of Python 3.99", self.move(other_byte_code=True))
