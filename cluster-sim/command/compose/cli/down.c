@@ -1,9 +1,9 @@
 /* `compose down` and `compose rm`. */
+#include "cluster-sim/command/compose/down.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/cli/options.h"
-#include "cluster-sim/command/compose/down.h"
 #include "cluster-sim/command/compose/one_off.h"
 #include "cluster-sim/command/compose/ports.h"
 #include "cluster-sim/command/compose/runtime.h"
