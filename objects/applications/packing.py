@@ -11,6 +11,7 @@ import _thread
 import collections
 import copyreg
 import dis
+import functools
 import gc
 import io
 import os
@@ -28,7 +29,7 @@ CONTAINERS = (list, tuple, dict, set, frozenset, collections.deque, bytearray)
 PLAIN = frozenset(values.PLAIN)
 TRUNCATED = b"\xff"  # no opcode of pickle
 
-departures: dict[Any, Any] = {}  # by program; the copy never changes
+departure_of = functools.cache(departure.Departure)  # by program; the copy never changes
 
 
 def is_users_own(kind: type) -> bool:
@@ -175,21 +176,16 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     # --- Programs
 
-    def departure_of(self, program: Any) -> Any:
-        if program not in departures:
-            departures[program] = departure.Departure(program)
-        return departures[program]
-
     def by_name(self, thing: Any, name: str, module: str = "") -> tuple[Any, ...] | None:
         module = module or str(getattr(thing, "__module__", ""))
         program = departure.program_with(thing, module, name)
         if program is None or module == "__main__" and not program.script or (
-                not self.departure_of(program).has(module, name, thing)):
+                not departure_of(program).has(module, name, thing)):
             return None
         return arrival.find, (program, module, name)
 
     def of_program(self, program: Any) -> tuple[Any, ...]:
-        leaving = self.departure_of(program)
+        leaving = departure_of(program)
         self.steps += (None, program), *leaving.steps(self.can_go)
         self.seen.update((program, name) for name in leaving.script_names)
         return arrival.make_program, (values.tokens.setdefault(program, os.urandom(12)),
@@ -219,7 +215,7 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     def of_module(self, module: types.ModuleType) -> Any:
         program = vars(module).get("__program__")
-        if program and modules.source_of(vars(module)) and self.departure_of(program).has_module(
+        if program and modules.source_of(vars(module)) and departure_of(program).has_module(
                 vars(module)):
             return arrival.find, (program, module.__name__)
         return super().of_module(module)
@@ -228,7 +224,7 @@ class Packer(values.Packer):  # type: ignore[misc]
         by_name = self.by_name(kind, kind.__qualname__)
         if by_name is not None and id(kind) not in self.seen:
             self.seen.add(id(kind))
-            leaving = self.departure_of(by_name[1][0])
+            leaving = departure_of(by_name[1][0])
             self.steps.append((arrival.assign, kind, leaving.attributes_of(kind, self.can_go)))
             self.steps += leaving.enclosed_steps(kind, list(vars(kind)), self.can_go)
         return by_name or super().of_class(kind)
@@ -237,7 +233,7 @@ class Packer(values.Packer):  # type: ignore[misc]
         names, code = function.__globals__, function.__code__
         program, source = names.get("__program__"), modules.source_of(names)
         is_from_file = source and (names["__name__"] != "__main__" or source[0] == code.co_filename)
-        leaving = self.departure_of(program) if is_from_file else None
+        leaving = departure_of(program) if is_from_file else None
         home = names if id(names) in self.sessions else None
         if leaving is not None and leaving.has_module(names):
             home = leaving.live[names["__name__"]]

@@ -38,15 +38,19 @@ def _status() -> tuple[int, ...]:
     return _STATUS.unpack(buffer)
 
 
+def _in_session() -> bool:
+    return hasattr(_sys.modules["builtins"], "Directory")
+
+
 def _sessions_part(name: str) -> Any:
     """Of the interpreter that all sessions share."""
-    if not hasattr(_sys.modules["builtins"], "Directory"):
+    if not _in_session():
         raise RuntimeError("this program has a process of its own, and is not in a session")
     return getattr(__import__("_sessions." + name), name)
 
 
 def __getattr__(name: str) -> Any:
-    in_session = hasattr(_sys.modules["builtins"], "Directory")
+    in_session = _in_session()
     if name == "release":
         return _text(_world.RELEASE)
     if name == "root" and in_session:
@@ -159,14 +163,14 @@ def resolver(address: str | None = None) -> str | None:
 def application() -> None:
     """Give the calling package, project or session one turn, a lasting event loop, and records."""
     names = _sys._getframe(1).f_globals
-    if hasattr(_sys.modules["builtins"], "Directory"):
+    if _in_session():
         _sessions_part("modules").declare(names)
     else:
         __import__("_rpc.turns").turns.declare(names)
 
 
 def _alarms() -> Any:
-    if not hasattr(_sys.modules["builtins"], "Directory"):
+    if not _in_session():
         return __import__("_rpc.api").api  # which refuses
     return _sessions_part("imports").own_part("alarms")
 
@@ -187,7 +191,7 @@ def update(cls: type) -> type:
     """Move all instances of earlier classes with this module and name to `cls`, and return it.
 
     `cls.__upgrade__(self)`, if defined, converts each. If that raises, no instance changes."""
-    if hasattr(_sys.modules["builtins"], "Directory"):
+    if _in_session():
         _sessions_part("imports").own_part("update").update(cls)
     else:
         __import__("_sessions.update").update.update(cls)
