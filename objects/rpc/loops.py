@@ -7,6 +7,9 @@ from __future__ import annotations
 import _thread
 import asyncio
 import os
+import sys
+import time
+import types
 import weakref
 from collections.abc import Callable, Coroutine
 from typing import Any
@@ -14,8 +17,18 @@ from typing import Any
 from _rpc import errors, failures, limits, scheduler, turns
 
 WAIT_MAX_S = 24 * 3600  # as asyncio's own
+SET_POLL_S = 0.001
 
 Base: Any = asyncio.SelectorEventLoop  # its private members are the same from Python 3.10 on
+
+
+def wait_for_return(thread: int, frame: types.FrameType) -> None:
+    while (active := sys._current_frames().get(thread)) is not None:
+        while active is not None and active is not frame:
+            active = active.f_back
+        if active is None:
+            return
+        time.sleep(SET_POLL_S)
 
 
 class Loop(Base):  # type: ignore[misc]
@@ -38,6 +51,11 @@ class Loop(Base):  # type: ignore[misc]
             self._write_to_self()
 
     def call_soon(self, *arguments: Any, **keywords: Any) -> Any:
+        # Event.set iterates over the waiters, and each removes itself when it runs. A prompt does
+        # not have the turn, so they must wait for the end of that iteration.
+        thread, caller = _thread.get_ident(), sys._getframe().f_back
+        if thread != self._thread_id and caller and caller.f_code is asyncio.Event.set.__code__:
+            super().call_soon(wait_for_return, thread, caller)
         handle = super().call_soon(*arguments, **keywords)
         self.wake()
         return handle

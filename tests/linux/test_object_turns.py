@@ -130,6 +130,17 @@ class Turn(WithHotel):
             self.value(f"{wake}; caller.join()")
         self.world.pass_time(self.world.is_idle, "the world is idle")
 
+    def test_a_prompt_that_sets_an_event_wakes_all_its_waiters(self):
+        callers = self.start("""
+            calls = [Raw("/room").send("wait") for _ in range(3)]
+            print([call.reply() for call in calls])""")
+        self.until("root.room.waiting == 3")
+        self.value("""
+            sys.setprofile(lambda *_: time.sleep(0.002))  # the loop can run at any point
+            try: root.room.approve()
+            finally: sys.setprofile(None)""")
+        self.assertEqual(self.finish(callers), "[3, 3, 3]")
+
     def test_a_batch_runs_in_order_and_a_stored_coroutine_is_not_awaited(self):
         self.value("root.room.stored = root.room.approve_later(); root.all = [root.room.stored]")
         self.gives("""
