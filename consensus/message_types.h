@@ -15,11 +15,11 @@ enum {
     /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/node_probe.c); a body is only there to be carried. */
     NODE_MESSAGE_PROBE = 67,
     NODE_MESSAGE_PROBE_ANSWER = 68,
-    /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node/node_disk_health.c). */
+    /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node/disk/health.c). */
     NODE_MESSAGE_DISK_HEALTH = 69,
     /* lane 0: a struct clock_note (replicate/world/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
-    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/node/keeper.h). */
+    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/node/keeper/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,
     /* lane 1, with CAPABILITY_PAGING: the request for a damaged page, and its answer
      * (replicate/node/repair.h); the pages that the leader's world keeps reading. */
@@ -35,7 +35,7 @@ enum {
     NODE_MESSAGE_LINK_ECHO = 85,
     /* lane 0, with CAPABILITY_OUTAGES: a time, 8 bytes (replicate/node/node_outage.h). */
     NODE_MESSAGE_AVAILABLE = 90,
-    /* both lanes, with CAPABILITY_ROSTER: the sender's roster (replicate/node/node_roster.h). */
+    /* both lanes, with CAPABILITY_ROSTER: the sender's roster (replicate/node/roster/roster.h). */
     NODE_MESSAGE_ROSTER = 96,
 };
 

@@ -33,7 +33,7 @@ enum {
     CAPABILITY_PAGE_CHECKS = 1u << 3, /* understands CATCHUP_CHECKS; contradictions have checks */
     /* runs worlds of ABI 2, which have programs; advertised if the processor allows it */
     CAPABILITY_PROGRAMS = 1u << 4,
-    /* supports restore points (replicate/node/keeper.h): log entries, messages, disk version 3 */
+    /* supports restore points (replicate/node/keeper/keeper.h): log entries, messages, disk version 3 */
     CAPABILITY_MOMENTS = 1u << 5,
     CAPABILITY_AVX = 1u << 6, /* runs ABI 3 worlds; only in a cluster created for them */
     /* pages its world: understands outlines, repairs and lists of warm pages, and has room for

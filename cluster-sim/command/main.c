@@ -10,7 +10,7 @@
 #include "cluster-sim/command/cluster/enter.h"
 #include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/help.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"

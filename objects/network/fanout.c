@@ -8,7 +8,7 @@
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
-#include "objects/network/datagram_private.h"
+#include "objects/network/datagram/private.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/groups.h"
 #include "objects/network/heads.h"

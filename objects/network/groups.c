@@ -5,7 +5,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/core/state.h"
-#include "objects/network/datagram_private.h"
+#include "objects/network/datagram/private.h"
 #include "objects/network/ipv6/routes.h"
 #include "objects/network/ports.h"
 #include "objects/network/subscription.h"

@@ -6,7 +6,7 @@
 #include <lwip/prot/icmp6.h>
 #include <lwip/prot/ip6.h>
 
-#include "objects/network/datagram.h"
+#include "objects/network/datagram/datagram.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/heads.h"
 #include "objects/network/netns/udp_nat.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/network/datagram_private.h"
+#include "objects/network/datagram/private.h"
 #include "objects/network/groups.h"
 #include "objects/network/vlan_link.h"
 

@@ -13,7 +13,7 @@ own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/sr
 	-isystem $(sources_dir)/libvterm/include -isystem $(sodium_world_include) \
 	-isystem $(bearssl_include) -isystem $(http_library_include)
 linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network \
-	objects/network/ipv6 objects/network/netns objects/network/stream)))
+	objects/network/datagram objects/network/ipv6 objects/network/netns objects/network/stream)))
 # Nothing refers to a conversion, so the linker would not take its file from an archive.
 linux_sources += $(filter %_before.c,$(linux_library_sources))
 linux_library_sources := $(filter-out %_before.c,$(linux_library_sources))

@@ -9,15 +9,15 @@
 #include "crypto/seal.h"
 #include "replicate/catchup/catchup.h"
 #include "replicate/limits.h"
-#include "replicate/node/disk_watch.h"
-#include "replicate/node/keeper.h"
+#include "replicate/node/disk/watch.h"
+#include "replicate/node/keeper/keeper.h"
 #include "replicate/node/node.h"
 #include "replicate/node/node_agreement.h"
 #include "replicate/node/node_arp.h"
 #include "replicate/node/node_blocked.h"
 #include "replicate/node/node_conditions.h"
 #include "replicate/node/node_cores.h"
-#include "replicate/node/node_disk_retry.h"
+#include "replicate/node/disk/retry.h"
 #include "replicate/node/node_features.h"
 #include "replicate/node/node_finalize.h"
 #include "replicate/node/node_health.h"
@@ -28,7 +28,7 @@
 #include "replicate/node/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
-#include "replicate/node/node_roster.h"
+#include "replicate/node/roster/roster.h"
 #include "replicate/node/node_wall_clock.h"
 #include "replicate/node/repair.h"
 #include "replicate/store/store.h"
@@ -313,7 +313,7 @@ void node_move_tick(struct node *node);
 void node_move_lost(struct node *node);
 void node_move_resumed(struct node *node, unsigned peer);
 uint64_t node_move_deadline_ns(const struct node *node);
-/* node_disk_health.c */
+/* disk/health.c */
 const char *node_disk_health_word(enum disk_health health);
 /* Has `peer` reported on its disk lately? */
 bool node_disk_reported(const struct node *node, unsigned peer);

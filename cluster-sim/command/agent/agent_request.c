@@ -16,7 +16,7 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
-#include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/status/past.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/host_space.h"

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 static enum outcome refuse(const struct cluster *cluster, const char *what, unsigned point)
 {

@@ -25,7 +25,7 @@ struct command {
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
     bool prompt;                           /* it needs Python, which not every Linux world has */
     bool looks; /* read-only, so allowed with the monitor's key (monitor.h) */
-    /* Whether DIR first adopts a later roster, for handlers that do not (roster_client.h).
+    /* Whether DIR first adopts a later roster, for handlers that do not (roster/client.h).
      * REFRESH_HOSTS: only for a cluster on hosts, and the command continues if that fails. */
     enum { REFRESH_NEVER, REFRESH_HOSTS, REFRESH_ALWAYS } refresh;
 

@@ -13,7 +13,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/terminal.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/files.h"
 
 const struct command_option session_option = {"--session", "NAME", .help = "the session",

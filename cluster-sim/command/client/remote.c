@@ -13,7 +13,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "include/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };

@@ -16,7 +16,7 @@
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/terminal.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 

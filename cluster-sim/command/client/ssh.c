@@ -15,7 +15,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_CLIENT_STATUS_ASK_H
 #define EIDOLON_COMMAND_CLIENT_STATUS_ASK_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Ask a reachable world for its active nodes and leader, and record that for nodes whose agent is

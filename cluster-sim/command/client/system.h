@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_SYSTEM_H
 
 #include "cluster-sim/command/client/remote.h"
-#include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Extract the archive `tar`, whatever its file offset, into the root file system, overwriting

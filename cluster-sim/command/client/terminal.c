@@ -14,7 +14,7 @@
 
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* The last words of a session that its own program ended: objects/session/session.c. */
 #define SESSION_ENDED "(session ended)\r\n"

@@ -1,7 +1,7 @@
 #include "cluster-sim/command/cluster/enter.h"
 
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/state/hand_edit.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/registry.h"

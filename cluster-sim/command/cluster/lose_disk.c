@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
 

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/cluster/scrub.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"

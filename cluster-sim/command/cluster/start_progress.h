@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_CLUSTER_START_PROGRESS_H
 #define EIDOLON_COMMAND_CLUSTER_START_PROGRESS_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* The furthest that one node has got. Begins as zeros. */
 struct start_progress {

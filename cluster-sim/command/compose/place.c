@@ -12,7 +12,7 @@
 #include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/runtime.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
 #include "cluster-sim/command/state/defaults.h"

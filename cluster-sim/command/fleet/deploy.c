@@ -10,9 +10,9 @@
 #include "cluster-sim/command/fleet/members/members.h"
 #include "cluster-sim/command/install/hosted.h"
 #include "cluster-sim/command/install/machine.h"
-#include "cluster-sim/command/nodes/agent_port.h"
-#include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/host_check.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
+#include "cluster-sim/command/nodes/agents/port.h"
+#include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 

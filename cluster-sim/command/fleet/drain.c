@@ -8,9 +8,9 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/fleet/drain_node.h"
 #include "cluster-sim/command/fleet/host_name.h"
-#include "cluster-sim/command/nodes/host_survey.h"
+#include "cluster-sim/command/nodes/hosts/survey.h"
 #include "cluster-sim/command/nodes/rolling.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/registry.h"
 

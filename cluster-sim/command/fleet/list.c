@@ -16,7 +16,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/fleet/host_name.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/registry.h"

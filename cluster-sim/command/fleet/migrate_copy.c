@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/copy.h"
-#include "cluster-sim/command/nodes/status_past.h"
+#include "cluster-sim/command/nodes/status/past.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"

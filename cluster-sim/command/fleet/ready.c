@@ -7,8 +7,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/qemu.h"
-#include "cluster-sim/command/nodes/roster_client.h"
-#include "cluster-sim/command/nodes/status_judge.h"
+#include "cluster-sim/command/nodes/roster/client.h"
+#include "cluster-sim/command/nodes/status/judge.h"
 #include "cluster-sim/command/state/node_identity.h"
 
 enum { POLL_MS = 250 };

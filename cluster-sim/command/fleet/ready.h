@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_FLEET_READY_H
 #define EIDOLON_COMMAND_FLEET_READY_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Why `node` is not ready; borrowed from *status, or static. NULL: it is ready. */
 const char *ready_obstacle(const struct cluster_status *status, unsigned node);

@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/history/past.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Get the list from the leader, or else the most up-to-date node. Prints nothing. INVALID: all

@@ -7,7 +7,7 @@
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/upload.h"
 
 static struct background_call call;

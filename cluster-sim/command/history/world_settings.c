@@ -8,7 +8,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/nodes.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Older code would take the request for input to a prompt, so the node is asked first. */
 static enum outcome require_new_code(const struct cluster *cluster, const char *what)

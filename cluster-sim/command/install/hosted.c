@@ -7,7 +7,7 @@
 #include "cluster-sim/command/agent/install.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/nodes/host_shell.h"
+#include "cluster-sim/command/nodes/hosts/shell.h"
 #include "cluster-sim/command/state/files.h"
 
 /* The bundle goes through standard input, so it appears in no command line. The only user inputs in

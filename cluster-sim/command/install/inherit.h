@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_INSTALL_INHERIT_H
 #define EIDOLON_COMMAND_INSTALL_INHERIT_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* DIR's copy of the kernel that they run. False: none answers, or DIR lacks it. */
 MUST_CHECK bool inherit_find_kernel(const struct cluster *cluster,

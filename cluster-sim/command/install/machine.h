@@ -16,7 +16,7 @@
 #define EIDOLON_COMMAND_INSTALL_MACHINE_H
 
 #include "cluster-sim/command/install/options.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Could `node`, which need not be a member yet, be installed there with the address `host`?
  * Changes nothing. USAGE, FAILED: reported. */

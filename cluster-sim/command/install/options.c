@@ -1,7 +1,7 @@
 #include "cluster-sim/command/install/options.h"
 
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/host_check.h"
+#include "cluster-sim/command/nodes/hosts/check.h"
 
 const struct command_option install_bridge_option = {
     "--bridge", "BRIDGE", .help = "the bridge on the hosts that the nodes connect to",

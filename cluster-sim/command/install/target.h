@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_INSTALL_TARGET_H
 
 #include "cluster-sim/command/install/installer_client.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* The disk that `serial` (--disk) or `erase` (--erase) names; if both are NULL, the only blank one.
  * A disk with data needs `erase`. USAGE, FAILED: reported, with the list of disks. */

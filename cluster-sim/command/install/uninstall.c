@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/disks/bundle.h"
-#include "cluster-sim/command/nodes/agents.h"
-#include "cluster-sim/command/nodes/host_shell.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
+#include "cluster-sim/command/nodes/hosts/shell.h"
 
 /* The inserted names come from hosts.h and have no shell metacharacters. A node that was installed
  * with --folder has its service, but its files are elsewhere. */

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_INSTALL_UNINSTALL_H
 #define EIDOLON_COMMAND_INSTALL_UNINSTALL_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Over ssh. False: `host` may still have the node; that is reported, with what to do there. */
 MUST_CHECK bool uninstall_hosted(const struct cluster *cluster, unsigned node, const char *host);

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/legacy/migration_cluster.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"

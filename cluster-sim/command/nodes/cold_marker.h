@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_NODES_COLD_MARKER_H
 #define EIDOLON_COMMAND_NODES_COLD_MARKER_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "replicate/world/restore_point_list.h"
 
 struct cold_marker {

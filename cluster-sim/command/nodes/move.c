@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 static const struct command_option force_option = {
     "--force", .help = "even if its processor lacks features that the world has seen; programs "

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
 #define EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "include/agent_settings.h"
 
 /* For struct node_ops: by the node's agent, and by the files in the directory. */

@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "include/check.h"
 
 enum status nodes_ask(unsigned node, const char *line, struct background_call *call)

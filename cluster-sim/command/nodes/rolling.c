@@ -14,7 +14,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/state/files.h"

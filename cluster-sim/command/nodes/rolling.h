@@ -6,7 +6,7 @@
 #ifndef EIDOLON_COMMAND_ROLLING_H
 #define EIDOLON_COMMAND_ROLLING_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct rolling {

@@ -15,7 +15,7 @@
 #include "cluster-sim/command/disks/lost_files.h"
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/state/disk.h"

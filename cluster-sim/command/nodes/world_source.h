@@ -14,7 +14,7 @@
 #include "cluster-sim/command/disks/key_ring.h"
 #include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
-#include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
 #include "replicate/world/restore_point_list.h"

@@ -7,7 +7,7 @@
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/node_identity.h"
 
 /* --- One node --- */

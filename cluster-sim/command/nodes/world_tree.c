@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/page_rescue.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/disk.h"
 

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"

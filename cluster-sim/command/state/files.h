@@ -19,7 +19,7 @@
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
 #define ROSTER_FILE "roster"
-#define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster_adopt.h */
+#define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster/adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */
 #define NODE_CHANGE_FILE "node-change"       /* fleet/members/journal.h */
 #define INSTALLING_FILE "installing"         /* in nodeN: install/machine.h */

@@ -1,5 +1,5 @@
 /* DIR/roster, the newest committed roster that a command has seen, and the files that derive from
- * it. nodes/roster_adopt.h changes them. Works in the cluster's directory; reports failures. */
+ * it. nodes/roster/adopt.h changes them. Works in the cluster's directory; reports failures. */
 #ifndef EIDOLON_COMMAND_STATE_ROSTER_FILE_H
 #define EIDOLON_COMMAND_STATE_ROSTER_FILE_H
 

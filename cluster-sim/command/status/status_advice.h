@@ -1,7 +1,7 @@
 /* Advice for an unhealthy cluster: the last lines of `eidolon status`.
  *
- * It depends only on the judged status (status_judge.h), so tests need no nodes. No advice loses
- * data:
+ * It depends only on the judged status (nodes/status/judge.h), so tests need no nodes. No advice
+ * loses data:
  * - A blank disk is advised only if a majority of the other nodes is healthy, and so has all the
  *   data. The advice names what is erased.
  * - Destroying a cluster is never advised: a new one can be created beside it.
@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Print the advice to `to`; nothing if the cluster is healthy. */

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_CONDITIONS_H
 #define EIDOLON_COMMAND_STATUS_CONDITIONS_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Complete each node's `conditions`, and degrade the cluster if one of them does that. Only
  * `status` calls this: other commands wait for healthy nodes, and must work on such a cluster. */

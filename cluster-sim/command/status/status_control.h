@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_CONTROL_H
 #define EIDOLON_COMMAND_STATUS_CONTROL_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Print a row for each task, and further details; nothing without tasks. `host` is the leader. */
 void status_print_control(const struct cluster *cluster, const struct node_status *host);

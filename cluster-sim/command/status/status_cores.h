@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_CORES_H
 #define EIDOLON_COMMAND_STATUS_CORES_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* The leader's setting, or without a leader the directory's. */
 unsigned status_cores_configured(const struct cluster *cluster,

@@ -3,7 +3,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_HEALTH_H
 #define EIDOLON_COMMAND_STATUS_HEALTH_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* The world's own code has computed for so long without progress. The watchdog waits longer. */
 enum { STATUS_HANGS_MS = 2000 };

@@ -1,10 +1,10 @@
-/* The state of a cluster (nodes/status.h) as text: a table, JSON, or Prometheus samples. */
+/* The state of a cluster (nodes/status/status.h) as text: a table, JSON, or Prometheus samples. */
 #ifndef EIDOLON_COMMAND_STATUS_STATUS_PRINT_H
 #define EIDOLON_COMMAND_STATUS_STATUS_PRINT_H
 
 #include <jansson.h>
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Print to stdout. */

@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/names.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_cores.h"

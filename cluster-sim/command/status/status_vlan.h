@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_STATUS_VLAN_H
 #define EIDOLON_COMMAND_STATUS_VLAN_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Also names nodes that have another setting, and a world that cannot use it. */
 void status_print_vlan(const struct cluster *cluster, const struct cluster_status *status);

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Call it before the first node gets `kernel`, with a current `status`. Failure to create a restore

@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_UPGRADE_CONTROL_H
 #define EIDOLON_COMMAND_UPGRADE_CONTROL_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Replace the old module's files in a world that has Python, and print which sessions still run it
  * and how to restart them. `status` is recent. FAILED: reported. */

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_UPGRADE_FINALIZE_H
 #define EIDOLON_COMMAND_UPGRADE_FINALIZE_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* Finalize a running cluster, and wait for all nodes. FAILED: a node runs an older release.

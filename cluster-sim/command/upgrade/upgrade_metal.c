@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/agents.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
 
 enum { LOOK_MS = 250, EXTEND_MS = 30000 };

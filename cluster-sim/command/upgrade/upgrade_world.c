@@ -11,7 +11,7 @@
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/objects/python_files.h"
-#include "cluster-sim/command/nodes/system_look.h"
+#include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/upgrade/upgrade_control.h"

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_UPGRADE_UPGRADE_WORLD_H
 #define EIDOLON_COMMAND_UPGRADE_UPGRADE_WORLD_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* Ask the world to switch to the code of its nodes' release while programs keep running, and print
  * the result. A world that refuses continues with the old code, which is not a failure. Installs

@@ -21,7 +21,7 @@
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/process/fpu.h"
 #include "objects/linux/process/outage.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/stops.h"
 
 #define PIE_FIRST 0x200000000000ull

@@ -14,7 +14,7 @@
 #include "objects/linux/process/process.h"
 
 #define TICKS_A_SECOND 100
-#define SIGNAL_FRAME_BYTES_MAX 3584 /* process/handlers.c, with red zone and alignment */
+#define SIGNAL_FRAME_BYTES_MAX 3584 /* signals/handlers.c, with red zone and alignment */
 #define PLATFORM "x86_64"
 
 static uint64_t features(void)

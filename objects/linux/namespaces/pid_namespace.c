@@ -10,7 +10,7 @@
 #include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/limits.h"
 #include "objects/linux/namespaces/namespace.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/tracee.h"
 
 #define ENTRIES_FIRST 16

@@ -92,7 +92,7 @@ int64_t linux_futex(uint64_t word, int operation, uint32_t value, uint64_t timeo
 int64_t linux_set_robust_list(uint64_t head, uint64_t bytes);
 int64_t linux_get_robust_list(int id, uint64_t head, uint64_t bytes);
 
-/* signal_calls.c */
+/* signals/calls.c */
 int64_t linux_rt_sigaction(int number, uint64_t new, uint64_t old, size_t set_bytes);
 int64_t linux_rt_sigprocmask(int how, uint64_t new, uint64_t old, size_t set_bytes);
 int64_t linux_rt_sigpending(uint64_t set, size_t set_bytes);

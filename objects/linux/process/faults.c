@@ -15,9 +15,9 @@
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/process/balance.h"
 #include "objects/linux/process/calls.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/core.h"
 
 #define DEBUG_TRAP 1

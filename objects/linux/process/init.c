@@ -8,8 +8,8 @@
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/signals/numbers.h"
 
 #define FORCED                                                                            \
     (SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGTRAP) | SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGFPE) | \

@@ -10,8 +10,8 @@
 #include "objects/linux/files/kmsg.h"
 #include "objects/linux/memory/argv.h"
 #include "objects/linux/process/process.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/network/expiry.h"
 #include "objects/network/network.h"
 

@@ -13,7 +13,7 @@
 #include "objects/linux/process/credentials.h"
 #include "objects/linux/process/limits.h"
 #include "objects/linux/process/scheduling.h"
-#include "objects/linux/process/signals.h"
+#include "objects/linux/signals/signals.h"
 #include "objects/linux/time/signal_timers.h"
 
 /* Frequently written members come first, so that they dirty one page. */

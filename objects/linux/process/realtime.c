@@ -5,10 +5,10 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/lib/sysctl.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/throttle.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/signals/numbers.h"
 
 enum { SIGXCPU_INTERVAL_US = 1000000 };
 

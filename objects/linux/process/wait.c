@@ -8,8 +8,8 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/usage.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/tracee.h"
 
 /* A change of state that the caller can wait for. */

@@ -13,7 +13,7 @@
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/net_namespace.h"
-#include "objects/network/datagram.h"
+#include "objects/network/datagram/datagram.h"
 #include "objects/network/groups.h"
 
 unsigned proc_netns(const struct inode *inode)

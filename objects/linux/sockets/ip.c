@@ -10,7 +10,7 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/defaults.h"
-#include "objects/network/datagram.h"
+#include "objects/network/datagram/datagram.h"
 #include "objects/network/network.h"
 #include "objects/network/pools.h"
 #include "objects/network/stream.h"

@@ -8,7 +8,7 @@
 #include <linux/udp.h>
 
 #include "objects/linux/sockets/ip.h"
-#include "objects/network/datagram.h"
+#include "objects/network/datagram/datagram.h"
 
 #define IP_HEAD_BYTES 20
 #define IP6_HEAD_BYTES 40

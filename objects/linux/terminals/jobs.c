@@ -5,7 +5,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/groups.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/terminals/pty.h"
 
 struct terminal *jobs_own_terminal(void)

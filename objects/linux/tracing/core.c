@@ -12,8 +12,8 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/namespaces/uname.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/elf_core.h"
 #include "objects/linux/tracing/limits.h"
 

@@ -9,7 +9,7 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/calls.h"
 #include "objects/linux/tracing/regsets.h"
 #include "objects/linux/tracing/tracee.h"

@@ -5,7 +5,7 @@
 #include <linux/sched.h>
 
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/seccomp.h"
 #include "objects/linux/tracing/tracee.h"
 

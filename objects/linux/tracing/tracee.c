@@ -7,7 +7,7 @@
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/side_table.h"
-#include "objects/linux/process/signal_numbers.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/limits.h"
 
 struct tracees {

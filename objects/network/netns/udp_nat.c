@@ -5,7 +5,7 @@
 #include "include/container_network.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
-#include "objects/network/datagram_private.h"
+#include "objects/network/datagram/private.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"

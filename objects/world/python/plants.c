@@ -6,8 +6,8 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/memory/space.h"
-#include "objects/linux/process/signal_numbers.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/signals/numbers.h"
 #include "objects/session/session.h"
 #include "objects/world/python/jobs.h"
 #include "objects/world/python/limits.h"

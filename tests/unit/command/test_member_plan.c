@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "cluster-sim/command/fleet/members/plan.h"
-#include "cluster-sim/command/nodes/roster_choice.h"
+#include "cluster-sim/command/nodes/roster/choice.h"
 
 static const char letters[] = "-VSL";
 static struct plan_facts facts;

@@ -13,7 +13,7 @@
 #include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "cluster-sim/command/nodes/host_disk.h"
+#include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/random.h"
 #include "include/agent.h"

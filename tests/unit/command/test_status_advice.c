@@ -1,5 +1,5 @@
 /* Each state that nodes and clusters can be in, with what `eidolon status` advises
- * (cluster-sim/command/nodes/status_judge.h, status_advice.h). No advice may cost data. */
+ * (cluster-sim/command/nodes/status/judge.h, status_advice.h). No advice may cost data. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/nodes/status_judge.h"
+#include "cluster-sim/command/nodes/status/judge.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "include/release.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cluster-sim/command/nodes/status_judge.h"
+#include "cluster-sim/command/nodes/status/judge.h"
 
 static const struct cluster cluster = {.members = 0xe};
 static struct cluster_status status;

@@ -13,7 +13,7 @@
 #include <sodium.h>
 
 #include "include/management.h"
-#include "replicate/node/node_roster_private.h"
+#include "replicate/node/roster/private.h"
 #include "tests/unit/support/node_cluster.h"
 
 enum { TURNS = 8000, DATAGRAMS_MAX = 128, GENERATIONS_MAX = 64 };

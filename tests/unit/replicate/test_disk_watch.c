@@ -1,4 +1,4 @@
-/* replicate/node/disk_watch.h, with a disk that answers when the test says so. */
+/* replicate/node/disk/watch.h, with a disk that answers when the test says so. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "include/disk_format.h"
-#include "replicate/node/disk_watch.h"
+#include "replicate/node/disk/watch.h"
 #include "tests/unit/support/fake_machine.h"
 
 #define MS 1000000ull

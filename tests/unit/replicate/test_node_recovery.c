@@ -1,4 +1,4 @@
-/* Wrong dates (replicate/node/node_wall_clock.h) and disks that refuse writes (node_disk_retry.h),
+/* Wrong dates (replicate/node/node_wall_clock.h) and disks that refuse writes (disk/retry.h),
  * on whole nodes in virtual time. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* How whole nodes admit, commit, spread and follow rosters (replicate/node/node_roster.h). */
+/* How whole nodes admit, commit, spread and follow rosters (replicate/node/roster/roster.h). */
 #include "consensus/group_internal.h"
 #include "tests/unit/replicate/roster_test.h"
 

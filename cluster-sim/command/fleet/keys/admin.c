@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/fleet/keys/invitation.h"
 #include "cluster-sim/command/fleet/keys/rotate.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/rekey.h"

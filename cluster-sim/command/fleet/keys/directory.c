@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/create.h"
-#include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"

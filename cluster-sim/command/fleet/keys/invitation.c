@@ -8,7 +8,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/roster_adopt.h"
+#include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/ssh_keys.h"

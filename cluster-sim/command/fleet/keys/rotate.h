@@ -5,7 +5,7 @@
 #ifndef EIDOLON_COMMAND_FLEET_KEYS_ROTATE_H
 #define EIDOLON_COMMAND_FLEET_KEYS_ROTATE_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "crypto/roster.h"
 
 /* Note in *draft that all keys must be replaced. FAILED: reported. */

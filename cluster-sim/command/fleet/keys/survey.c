@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/host_shell.h"
+#include "cluster-sim/command/nodes/hosts/shell.h"
 #include "cluster-sim/command/state/member_settings.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"

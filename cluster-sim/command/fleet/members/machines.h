@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/fleet/members/plan.h"
 #include "cluster-sim/command/install/options.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 struct owner_client;
 

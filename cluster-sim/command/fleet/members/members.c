@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/agent_port.h"
+#include "cluster-sim/command/nodes/agents/port.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/member_settings.h"
 #include "cluster-sim/command/state/roster_file.h"

@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_FLEET_MEMBERS_MEMBERS_H
 
 #include "cluster-sim/command/fleet/members/plan.h"
-#include "cluster-sim/command/nodes/roster_client.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 
 /* Fill *facts, with fresh entropy. The caller wipes it. FAILED: reported. */
 MUST_CHECK enum outcome members_read(const struct roster_draft *draft,

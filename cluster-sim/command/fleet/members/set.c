@@ -8,7 +8,7 @@
 #include "cluster-sim/command/fleet/members/machines.h"
 #include "cluster-sim/command/fleet/members/members.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "cluster-sim/command/nodes/host_check.h"
+#include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/roster_file.h"

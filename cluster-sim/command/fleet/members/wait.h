@@ -4,7 +4,7 @@
 #ifndef EIDOLON_COMMAND_FLEET_MEMBERS_WAIT_H
 #define EIDOLON_COMMAND_FLEET_MEMBERS_WAIT_H
 
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 
 /* `nodes` are up to date, and have their roles. */
 MUST_CHECK enum outcome wait_ready(const struct cluster *cluster, struct cluster_status *status,

@@ -11,7 +11,7 @@
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/history/world_settings.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "include/object_upgrade.h"
 
 enum { PASSES_MAX = 3 };

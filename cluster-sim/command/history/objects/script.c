@@ -11,7 +11,7 @@
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
-#include "cluster-sim/command/nodes/status.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "include/event.h"

@@ -1,0 +1,161 @@
+/* Is this copy of the cluster's directory current? The agents are asked before a command sends
+ * them anything from it. Hosts check bundles themselves (agent/stale_bundle.h), but a blank host
+ * has nothing to compare with, and those of release 0.8 and earlier do not compare. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/network/node_request.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
+#include "cluster-sim/command/nodes/kernel.h"
+#include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/sizes.h"
+
+static struct background_call call;
+
+static enum status ask(unsigned node, const char *line)
+{
+    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent %s", line);
+}
+
+static enum status ask_sizes(const struct cluster *sizes, unsigned node)
+{
+    char line[80];
+    (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u %u", sizes->world_memory_mib,
+                   sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib,
+                   sizes->cores);
+    const enum status answer = sizes->cores > 1 ? ask(node, line) : STATUS_REFUSED;
+    *strrchr(line, ' ') = '\0'; /* after a rollback, a built-in agent knows nothing of cores */
+    return answer == STATUS_REFUSED ? ask(node, line) : answer;
+}
+
+/* Has the node run on its disk ever since `about` was collected? */
+static bool has_kept_running(const struct cluster *cluster, unsigned node,
+                             const struct node_status *about)
+{
+    static struct cluster_status now;
+    status_collect(cluster, &now);
+    return now.nodes[node].pid == about->pid && strcmp(now.nodes[node].disk_state, "ok") == 0;
+}
+
+/* An interrupted `resize` has changed DIR/cluster, but not the bundles of the nodes that it did not
+ * reach. A node that is down, or refuses its disk, never confirms its sizes. */
+static bool has_other_sizes(const struct cluster *cluster, unsigned node,
+                            const struct node_status *about)
+{
+    static struct bundle bundle;
+    char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
+    const enum status answer = ask_sizes(cluster, node);
+    if (answer != STATUS_STALE || strcmp(about->disk_state, "ok") != 0) {
+        /* An agent also refuses a memory that only earlier releases allowed. */
+        return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
+    }
+    /* Each roster renews the bundles, also during a `resize` or `node set`. */
+    if (cluster->generation != 0 &&
+        (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0 ||
+         cluster->member[node - 1].cores != 0)) {
+        return false;
+    }
+    const bool is_unreached =
+        bundle_read(bundle_name(cluster, node, name), &bundle) == OUTCOME_OK &&
+        ask_sizes(&bundle.cluster, node) == STATUS_OK;
+    bundle_free(&bundle);
+    return !is_unreached && has_kept_running(cluster, node, about);
+}
+
+/* An agent that accepts us has its identity from this directory, and `recover` gives new keys to
+ * all such agents. So if the keys differ, the host's are the newer ones. */
+static bool has_other_keys(unsigned node)
+{
+    char line[sizeof "has-keys " + DISK_KEY_DIGEST_DIGITS] = "has-keys ";
+    return disk_read_key_digest(node, line + strlen(line)) == 0 && ask(node, line) == STATUS_STALE;
+}
+
+/* `sends_bundles`: they would apply an unfinished change to all nodes at once. */
+static enum outcome require_settings(const struct cluster *cluster,
+                                     const struct cluster_status *status, const char *what,
+                                     bool sends_bundles)
+{
+    struct settings_survey survey;
+    node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
+    if (survey.directory_lags && strcmp(what, "network set") != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: the directory %s is out of date: the nodes have another "
+                            "network (`network set`); nothing was changed; update it: %s status %s",
+                            what, cluster->shown, command_name(), cluster->shown);
+    }
+    if (!sends_bundles) {
+        return OUTCOME_OK;
+    }
+    /* A lost node must be replaced before the change can finish. */
+    if (survey.lagging != 0 && survey.answered == cluster->members && strcmp(what, "deploy") == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: a change of the network is unfinished; first: %s network "
+                            "set %s",
+                            what, command_name(), cluster->shown);
+    }
+    bool is_edited = survey.answered != 0 && access(RESIZING_FILE, F_OK) != 0;
+    FOR_EACH_NODE (node, survey.answered) {
+        const struct agent_settings *own = &survey.of[node];
+        is_edited &= own->disk_mib != cluster->disk_mib ||
+                     (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0 &&
+                      own->memory_mib != cluster->memory_mib);
+    }
+    return !is_edited
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s refused: no node has the `memory_mib` and `disk_mib` of "
+                              "%s/cluster; to change them: %s resize %s --memory %u --disk %u",
+                              what, cluster->shown, command_name(), cluster->shown,
+                              cluster->memory_mib, cluster->disk_mib);
+}
+
+enum outcome agents_require_current(const struct cluster *cluster,
+                                    const struct cluster_status *status, const char *what,
+                                    bool sends_kept_kernel)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status->nodes[node];
+        char kernel[NODE_PATH_BYTES];
+        const char *difference = NULL;
+        if (about->host_silent || about->bundle_waits) {
+            continue;
+        }
+        if (has_other_keys(node)) {
+            difference = "other keys (`recover`)";
+        } else if (has_other_sizes(cluster, node, about)) {
+            difference = "other sizes (`resize`; `status` fetches them)";
+        } else if (sends_kept_kernel && about->answered &&
+                   !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
+            difference = "another kernel (`upgrade`)";
+        }
+        if (difference != NULL && node_is_bare_metal(about)) {
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "%s refused: node %u on %s has %s than the directory %s; nothing was changed; use "
+                "the copy of the directory in which that command was run, or restore it from a "
+                "later backup%s",
+                what, node, hosts_address_of(cluster->hosts.names[node - 1]), difference,
+                cluster->shown,
+                about->machine == MACHINE_MEDIUM
+                    ? "; if it is the node's ISO that is out of date, boot a new one from `image`"
+                    : "");
+        }
+        if (difference != NULL) {
+            char directory[HOSTS_NODE_DIRECTORY_BYTES];
+            return outcome_fail(
+                OUTCOME_FAILED,
+                "%s refused: the directory %s is out of date: node %u on %s has %s; nothing was "
+                "changed; use the copy of the directory in which that command was run; if it is "
+                "lost, update this one from each host: copy the files cluster, node%u/boot.conf "
+                "and node%u/kernel.elf from %s (see docs/hosts.md)",
+                what, cluster->shown, node, hosts_address_of(cluster->hosts.names[node - 1]),
+                difference, node, node, hosts_node_directory(cluster->id, node, directory));
+        }
+    }
+    return require_settings(cluster, status, what, sends_kept_kernel);
+}

@@ -1,0 +1,125 @@
+#include "replicate/node/disk/watch.h"
+
+#include "include/disk_format.h"
+#include "replicate/sorted.h"
+
+#define MS_NS 1000000ull
+
+/* The polling interval during a probe, to distinguish a stalled node from a slow disk. */
+enum { LOOK_MS = 100 };
+
+static uint64_t now_ns(const struct disk_watch *watch)
+{
+    return watch->machine->now_ns(watch->machine->context);
+}
+
+enum status disk_watch_create(struct disk_watch *watch, const struct machine *machine)
+{
+    *watch = (struct disk_watch){.machine = machine};
+    awake_begin(&watch->awake, machine->now_ns(machine->context), LOOK_MS * MS_NS);
+    watch->block = machine->reserve(machine->context, DISK_BLOCK_BYTES, DISK_BLOCK_BYTES);
+    watch->next_ns = machine->now_ns(machine->context) + DISK_WATCH_MS * MS_NS;
+    return watch->block != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+}
+
+/* What the request under way has taken, as far as this node was there to see the disk answer. */
+static void look(struct disk_watch *watch)
+{
+    watch->waited_ns = awake_look(&watch->awake, now_ns(watch)) - watch->begun_ns;
+}
+
+static void ended(struct disk_watch *watch, bool refused)
+{
+    watch->under_way = false;
+    watch->answered = true;
+    watch->refused = refused;
+    watch->next_ns = now_ns(watch) + DISK_WATCH_MS * MS_NS;
+    if (!refused) {
+        watch->samples[watch->at] = watch->waited_ns;
+        watch->at = (watch->at + 1) % DISK_WATCH_SAMPLES;
+        watch->count += watch->count < DISK_WATCH_SAMPLES;
+    }
+    watch->waited_ns = 0;
+}
+
+static void request_done(struct block_request *request, enum status status)
+{
+    struct disk_watch *watch = request->context;
+    look(watch);
+    if (status == STATUS_OK && request->operation == BLOCK_WRITE) {
+        *request = (struct block_request){
+            .operation = BLOCK_FLUSH, .done = request_done, .context = watch};
+        status = watch->machine->block_submit(watch->machine->context, request);
+        if (status == STATUS_OK) {
+            return;
+        }
+    }
+    ended(watch, status != STATUS_OK && status != STATUS_FULL);
+}
+
+static void begin(struct disk_watch *watch)
+{
+    watch->request = (struct block_request){
+        .operation = BLOCK_WRITE,
+        .offset = (uint64_t)DISK_WATCH_BLOCK * DISK_BLOCK_BYTES,
+        .buffer = watch->block,
+        .bytes = DISK_BLOCK_BYTES,
+        .done = request_done,
+        .context = watch,
+    };
+    watch->begun_ns = awake_look(&watch->awake, now_ns(watch));
+    watch->waited_ns = 0;
+    enum status status = watch->machine->block_submit(watch->machine->context, &watch->request);
+    if (status == STATUS_OK) {
+        watch->under_way = true;
+    } else {
+        /* A full queue is not the disk's answer: what fills it is watched by who submitted it. */
+        ended(watch, status != STATUS_FULL);
+    }
+}
+
+bool disk_watch_tick(struct disk_watch *watch)
+{
+    bool answered = watch->answered;
+    watch->answered = false;
+    if (now_ns(watch) < disk_watch_deadline_ns(watch)) {
+        return answered;
+    }
+    if (watch->under_way) {
+        look(watch);
+    } else {
+        begin(watch);
+    }
+    return true;
+}
+
+uint64_t disk_watch_deadline_ns(const struct disk_watch *watch)
+{
+    return watch->under_way ? awake_look_due_ns(&watch->awake) : watch->next_ns;
+}
+
+uint64_t disk_watch_median_ns(const struct disk_watch *watch)
+{
+    uint64_t sorted[DISK_WATCH_SAMPLES + 1];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i <= watch->count; i++) {
+        uint64_t sample = i < watch->count ? watch->samples[i] : watch->waited_ns;
+        sorted_insert(sorted, count++, sample);
+    }
+    /* The one that waits may still be the shortest: then it says nothing yet. */
+    return watch->count == 0 ? watch->waited_ns : sorted[count / 2];
+}
+
+enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t others_ns)
+{
+    if (watch->refused) {
+        return DISK_HEALTH_REFUSING;
+    }
+    if (watch->waited_ns >= DISK_SILENT_MS * MS_NS) {
+        return DISK_HEALTH_SILENT;
+    }
+    uint64_t median = disk_watch_median_ns(watch);
+    bool slow = others_ns != 0 && median >= DISK_SLOW_MS_MIN * MS_NS &&
+                median >= DISK_SLOW_FACTOR * others_ns;
+    return slow ? DISK_HEALTH_SLOW : DISK_HEALTH_OK;
+}

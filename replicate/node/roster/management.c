@@ -1,0 +1,184 @@
+/* The roster's commands and status lines on the management port (include/management.h). */
+#include <sodium.h>
+#include <stdio.h>
+
+#include "include/hash64.h"
+#include "include/management.h"
+#include "replicate/node/roster/private.h"
+
+enum { LINE_BYTES = MANAGEMENT_ROSTER_LINE_BYTES, BASE64 = sodium_base64_VARIANT_ORIGINAL };
+
+static_assert(MANAGEMENT_SUSPEND_SPARE_S_MAX <= GROUP_SUSPEND_S_MAX, "the group accepts it");
+
+/* --- Commands --- */
+
+/* Parse `prefix` and a decimal number up to `max`. Returns the rest; NULL: `text` is not that. */
+static const char *parse_number(const char *text, const char *prefix, uint64_t max, uint64_t *out)
+{
+    if (text == NULL || strncmp(text, prefix, strlen(prefix)) != 0) {
+        return NULL;
+    }
+    const char *first = text + strlen(prefix), *at = first;
+    for (*out = 0; *at >= '0' && *at <= '9'; at++) {
+        const uint64_t digit = (uint64_t)(*at - '0');
+        if (*out > (max - digit) / 10) {
+            return NULL;
+        }
+        *out = *out * 10 + digit;
+    }
+    return at != first ? at : NULL;
+}
+
+static bool is_end(const char *rest)
+{
+    return rest != NULL && *rest == '\0';
+}
+
+static void get(const struct node *node, const struct node_answer *answer, size_t offset)
+{
+    const uint8_t *roster = (const uint8_t *)node_roster(node);
+    const size_t end = offset + MANAGEMENT_ROSTER_GET_BYTES;
+    node_say(answer, "roster generation %llu", (unsigned long long)node->roster.head.generation);
+    for (; roster != NULL && offset < end && offset < ROSTER_BYTES; offset += LINE_BYTES) {
+        char text[2 * LINE_BYTES];
+        const size_t left = ROSTER_BYTES - offset, bytes = left < LINE_BYTES ? left : LINE_BYTES;
+        node_say(answer, "data %s",
+                 sodium_bin2base64(text, sizeof text, roster + offset, bytes, BASE64));
+    }
+    node_say(answer, "ok");
+}
+
+static void put(struct node *node, const struct node_answer *answer, size_t offset,
+                const char *text)
+{
+    struct roster_state *state = node->roster.state;
+    uint8_t data[LINE_BYTES];
+    size_t bytes;
+    if (sodium_base642bin(data, sizeof data, text, strlen(text), NULL, &bytes, NULL, BASE64) != 0 ||
+        bytes > ROSTER_BYTES - offset) {
+        node_fail(answer, STATUS_INVALID, "the data is not base64, or is too long");
+        return;
+    }
+    state->proposed_until_ns = 0; /* what was checked is changing */
+    memcpy((uint8_t *)&state->proposal + offset, data, bytes);
+    node_say(answer, "ok");
+}
+
+/* The checksum also finds a proposal of which parts are missing, or are somebody else's. */
+static bool is_named(const struct roster *roster, uint64_t generation, uint64_t checksum)
+{
+    return roster->head.generation == generation && roster->checksum == checksum &&
+           hash64(ROSTER_MAGIC, roster, offsetof(struct roster, checksum)) == checksum;
+}
+
+static void propose(struct node *node, const struct node_answer *answer)
+{
+    char reason[REASON_BYTES_MAX];
+    const enum status status = node_roster_propose(node, reason);
+    if (status != STATUS_OK) {
+        node_fail(answer, status, reason);
+        return;
+    }
+    node_say(answer, "committed 0");
+    node_say(answer, "ok");
+}
+
+static void submit(struct node *node, const struct node_answer *answer, uint64_t generation,
+                   uint64_t checksum)
+{
+    const struct roster_state *state = node->roster.state;
+    if (is_named(&state->current, generation, checksum)) {
+        node_say(answer, "committed 1");
+        node_say(answer, "ok");
+    } else if (generation <= node->roster.head.generation) {
+        node_fail(answer, STATUS_STALE, "the roster has changed meanwhile");
+    } else if (!node_takes_part(node)) {
+        node_fail(answer, STATUS_NOT_LEADER, node->disk_reason);
+    } else if (!node->leading) {
+        node_fail_not_host(node, answer);
+    } else if (!is_named(&state->proposal, generation, checksum)) {
+        node_fail(answer, STATUS_NOT_FOUND, "this node lacks that proposal: put it again");
+    } else {
+        propose(node, answer);
+    }
+}
+
+void node_roster_command(struct node *node, const struct node_answer *answer, const char *arguments)
+{
+    uint64_t number = 0, offset = 0, generation = 0;
+    const char *after_put = parse_number(arguments, "put ", ROSTER_BYTES - 1, &offset);
+    const char *after_submit = parse_number(arguments, "submit ", UINT64_MAX, &generation);
+    if (after_put != NULL && *after_put == ' ') {
+        put(node, answer, offset, after_put + 1);
+    } else if (is_end(parse_number(after_submit, " ", UINT64_MAX, &number))) {
+        submit(node, answer, generation, number);
+    } else if (is_end(parse_number(arguments, "get ", ROSTER_BYTES - 1, &offset))) {
+        get(node, answer, offset);
+    } else if (is_end(parse_number(arguments, "suspend-spare ", MANAGEMENT_SUSPEND_SPARE_S_MAX,
+                                   &number))) {
+        group_suspend_spares(node->group, (uint32_t)number);
+        node_say(answer, "ok");
+    } else {
+        node_fail(answer, STATUS_INVALID,
+                  "roster takes get OFFSET, put OFFSET BASE64, submit GENERATION CHECKSUM, or "
+                  "suspend-spare SECONDS (at most 3600)");
+    }
+}
+
+/* --- Status --- */
+
+/* Up to date, with all restore points, and in their wanted roles. */
+static node_set ready_nodes(const struct node *node)
+{
+    if (!node_majority(node) || group_disk_failed(node->group)) {
+        return 0;
+    }
+    const node_set misplaced = group_voters(node->group) ^ group_wanted_voters(node->group);
+    node_set ready = group_ready(node->group) & roster_staying(&node->roster.head) & ~misplaced;
+    FOR_EACH_NODE (number, ready) {
+        if (!keeper_node_holds_all(node, number)) {
+            ready &= ~node_set_of(number);
+        }
+    }
+    return ready;
+}
+
+static const char *actual_role(const struct node *node, unsigned number)
+{
+    struct group_member_facts member = {0};
+    if (node_takes_part(node)) {
+        group_member(node->group, number, &member);
+    }
+    return node_member_word(&member);
+}
+
+static void report_member(const struct node *node, const struct node_answer *answer,
+                          unsigned number, bool is_ready)
+{
+    static const char *const roles[] = {"none", "voter", "spare", "leaving"};
+    static const char *const leads[] = {"any", "prefer", "avoid"};
+    const struct roster_node *wanted = &node->roster.head.nodes[number - 1];
+    const bool is_self = number == node->boot->node_number;
+    char generation[24] = "-";
+    if (is_self || peers_is_up(node->peers, number, PEERS_LANE_RAFT)) {
+        const unsigned long long known =
+            is_self ? node->roster.head.generation : node->roster.state->peer_generations[number];
+        (void)snprintf(generation, sizeof generation, "%llu", known);
+    }
+    node_say(answer, "member %u wanted %s actual %s lead %s generation %s ready %d", number,
+             roles[wanted->role], actual_role(node, number), leads[wanted->lead], generation,
+             is_ready);
+}
+
+void node_roster_report(const struct node *node, const struct node_answer *answer)
+{
+    const struct roster_head *head = &node->roster.head;
+    const node_set ready = ready_nodes(node);
+    node_say(answer, "roster generation %llu keys %u removed %d ready %d settled %d",
+             (unsigned long long)head->generation, (unsigned)head->key_count,
+             node->roster.is_removed, node_set_has(ready, node->boot->node_number),
+             node_takes_part(node) && node->leading && group_roster_reached(node->group));
+    FOR_EACH_NODE (number, roster_members(head)) {
+        report_member(node, answer, number, node_set_has(ready, number));
+    }
+}

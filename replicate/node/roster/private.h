@@ -1,0 +1,46 @@
+/* What the files of roster.h share. */
+#ifndef EIDOLON_REPLICATE_NODE_ROSTER_PRIVATE_H
+#define EIDOLON_REPLICATE_NODE_ROSTER_PRIVATE_H
+
+#include "consensus/group_roster.h"
+#include "crypto/roster.h"
+#include "replicate/node/node_internal.h"
+#include "replicate/roster/roster_broadcast.h"
+#include "replicate/roster/roster_disk.h"
+
+/* Aligned to a disk block. */
+struct roster_state {
+    /* Too large for the stack. Nothing in it lasts from one use to the next. */
+    union {
+        struct roster_disk disk;
+        struct roster_secrets secrets[2];
+        uint8_t entry[ROSTER_BYTES];
+    } scratch;
+    struct roster current;  /* zeros at generation 0 */
+    struct roster incoming; /* from the disk, the log or a link */
+    struct roster proposal; /* from the management port */
+    struct roster_broadcast broadcast;
+    uint64_t peer_generations[MACHINE_PEERS_MAX + 1]; /* as told on the present links */
+    uint64_t proposed_until_ns;                       /* 0: the proposal does not wait */
+    uint64_t submitted_term, submitted_generation, submitted_checksum;
+    uint64_t refusal_due_ns; /* of the next event about a refused roster */
+    bool was_on_disk;
+};
+
+/* The header of NODE_MESSAGE_ROSTER. Its body is the roster. */
+struct roster_message {
+    uint64_t generation;
+    uint8_t tag[SEAL_TAG_BYTES]; /* seal_members of the body */
+};
+
+/* Check, store, pass on and use a committed roster that is not in `scratch`. False: it is refused.
+ * The node may have halted in either case. */
+bool node_roster_adopt(struct node *node, const struct roster *roster);
+
+/* Send the current roster on all lanes. A lane that cannot take it ends. */
+void node_roster_send_all(struct node *node);
+
+/* Leader: have the proposal submitted, unless it is. Otherwise BUSY or REFUSED, with a reason. */
+MUST_CHECK enum status node_roster_propose(struct node *node, char reason[REASON_BYTES_MAX]);
+
+#endif
