@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -94,9 +95,7 @@ class Interrupted(Local):
         self.assertEqual(adding.returncode, OK, output)
 
         self.kill_at("with a new key", "replace", leader["id"])
-        generation = self.plant.status()["roster"]["generation"]
         self.plant.command("node", "replace", leader["id"])
-        self.assertEqual(self.plant.status()["roster"]["generation"], generation)
         self.assert_nodes([1, 2, 3, 4, 5])
         self.plant.command("node", "replace", self.plant.host())
         self.assert_nodes([1, 2, 3, 4, 5])
@@ -104,6 +103,36 @@ class Interrupted(Local):
         self.kill_at("node 1 is leaving", "remove", 1, 2, 3, 5, "--yes")
         self.plant.command("node", "remove", 1, 2, 3, 5, "--yes")
         self.assert_nodes([4])
+
+    def generation(self):
+        return self.plant.status()["roster"]["generation"]
+
+    def lose(self, node):
+        self.plant.command("node", "kill", node)
+        lab.wait_until(lambda: re.search(rf"\nmember {node} .* ready 0",
+                                         self.plant.command("node", "manage", 1, "status")),
+                       "the leader misses the node")
+
+    def leave_replacement_unfinished(self, node):
+        """The new node has the old number, and is healthy."""
+        self.lose(node)
+        self.kill_at("with a new key", "replace", node)
+        self.plant.try_command("node", "start", node)  # unless the command has
+        lab.wait_until(lambda: self.plant.node(node)["state"] == "up", "the new node is up")
+
+    def test_unfinished_replacement_is_continued_only_while_the_new_node_is_healthy(self):
+        self.plant.command("node", "add", "--spare")
+        self.leave_replacement_unfinished(2)
+        before = self.generation()
+        self.assertExit(self.plant.try_command("node", "replace", 2), OK, "continuing")
+        self.assertEqual(self.generation(), before)
+
+        self.leave_replacement_unfinished(2)
+        before = self.generation()
+        self.lose(2)
+        self.assertExit(self.plant.try_command("node", "replace", 2), OK, "with a new key")
+        self.assertEqual(self.generation(), before + 1)
+        self.assert_nodes([1], [2])
 
     def finish_despite_kills(self, verb, *words):
         """Each run lives a little longer than the last, until one has printed its result."""

@@ -93,7 +93,13 @@ static void test_finished_request_plans_nothing(void **state)
     (void)state;
     expect("VVV", PLAN_ADD, "bc", "");
     expect("-VVV", PLAN_REPLACE, "ad", "");
-    expect("VVV", PLAN_REPLACE, "3c", "");
+}
+
+static void test_replace_never_succeeds_while_the_named_node_keeps_its_key(void **state)
+{
+    (void)state;
+    expect_refusal("VVV", PLAN_REPLACE, "3c", OUTCOME_FAILED, "leave HOST out");
+    expect_refusal("VVV", PLAN_REPLACE, "cc", OUTCOME_FAILED, "leave HOST out");
 }
 
 static void test_remove_gives_the_votes_to_healthy_nodes(void **state)
@@ -230,6 +236,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_add_fills_gaps_and_keeps_the_voters_odd),
         cmocka_unit_test(test_finished_request_plans_nothing),
+        cmocka_unit_test(test_replace_never_succeeds_while_the_named_node_keeps_its_key),
         cmocka_unit_test(test_remove_gives_the_votes_to_healthy_nodes),
         cmocka_unit_test(test_spare_that_votes_for_a_dead_node_is_not_removed_first),
         cmocka_unit_test(test_later_roster_of_a_revoked_administrator_is_not_chosen),

@@ -151,53 +151,6 @@ static enum outcome make_plan(struct change *change)
     return journal->plan.step_count > 0 ? journal_write(change->cluster, journal) : OUTCOME_OK;
 }
 
-/* Only the journal knows the machines of nodes that the roster has dropped. */
-static void warn_of_leftovers(const struct change *change)
-{
-    const struct member_plan *plan = &change->journal.plan;
-    FOR_EACH_NODE (node, plan->departing & ~change->journal.disposed) {
-        const struct roster_node *old = &plan->before[node - 1].entry;
-        if (memcmp(old->mac, change->facts.members[node - 1].entry.mac, sizeof old->mac) != 0) {
-            machines_keep(change->cluster, plan, node, "an earlier command did not finish");
-        }
-    }
-}
-
-/* A removal or a replacement may supersede an unfinished plan: that is how it is undone. */
-static enum outcome choose_plan(struct change *change)
-{
-    struct journal *journal = &change->journal;
-    TRY(journal_read(change->cluster, journal));
-    if (journal->request[0] == '\0') {
-        return make_plan(change);
-    }
-    const bool is_same = strcmp(journal->request, change->words) == 0;
-    const bool is_valid =
-        member_plan_locate(&journal->plan, change->facts.members, &change->steps_done);
-    if (is_same && change->steps_done > 0) {
-        progress("continuing the unfinished change");
-        return OUTCOME_OK;
-    }
-    if (change->steps_done > 0 && change->request->verb == PLAN_ADD) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "node add refused: `%s` is unfinished; run that again, or undo it with "
-                            "`node remove`",
-                            journal->request);
-    }
-    warn_of_leftovers(change);
-    if (is_same && !is_valid) {
-        TRY(journal_remove(change->cluster));
-        return outcome_fail(OUTCOME_FAILED,
-                            "the nodes have changed since this command was interrupted; look at "
-                            "`%s status %s`; if you run it again, it begins a new change",
-                            command_name(), change->cluster->shown);
-    }
-    if (is_same) { /* its first roster may still be on its way, so make an equal one */
-        memcpy(change->facts.entropy, journal->entropy, sizeof journal->entropy);
-    }
-    return make_plan(change);
-}
-
 /* --- Departing nodes --- */
 
 /* A node stores and votes even if its processor cannot run the world. */
@@ -285,6 +238,75 @@ static node_set departing_metal(const struct member_plan *plan)
         nodes |= plan->before[node - 1].machine != MACHINE_HOSTED ? node_set_of(node) : 0;
     }
     return nodes;
+}
+
+/* --- Unfinished plans --- */
+
+/* Only the journal knows the machines of nodes that the roster has dropped. */
+static void warn_of_leftovers(const struct change *change)
+{
+    const struct member_plan *plan = &change->journal.plan;
+    FOR_EACH_NODE (node, plan->departing & ~change->journal.disposed) {
+        const struct roster_node *old = &plan->before[node - 1].entry;
+        if (memcmp(old->mac, change->facts.members[node - 1].entry.mac, sizeof old->mac) != 0) {
+            machines_keep(change->cluster, plan, node, "an earlier command did not finish");
+        }
+    }
+}
+
+/* The request may by now name the node that it has brought in. If that one is down or unhealthy,
+ * nothing shows whether it has run with its key, so it is replaced in turn. */
+static enum outcome continue_plan(struct change *change)
+{
+    const struct member_plan *plan = &change->journal.plan;
+    const unsigned node = node_set_next(plan->joining & plan->departing, 0);
+    if (node != 0 && member_plan_find(change->facts.members, change->request->words[0]) == node) {
+        TRY(await_steady_state(change));
+        const enum node_need need = change->status.nodes[node].need;
+        if (need != NEED_NOTHING && need != NEED_TIME) {
+            progress("node %u, the new node of an unfinished `node replace`, is not healthy; it is "
+                     "replaced too",
+                     node);
+            TRY(dispose(change, plan->departing));
+            return make_plan(change);
+        }
+    }
+    progress("continuing the unfinished change");
+    return OUTCOME_OK;
+}
+
+/* A removal or a replacement may supersede an unfinished plan: that is how it is undone. */
+static enum outcome choose_plan(struct change *change)
+{
+    struct journal *journal = &change->journal;
+    TRY(journal_read(change->cluster, journal));
+    if (journal->request[0] == '\0') {
+        return make_plan(change);
+    }
+    const bool is_same = strcmp(journal->request, change->words) == 0;
+    const bool is_valid =
+        member_plan_locate(&journal->plan, change->facts.members, &change->steps_done);
+    if (is_same && change->steps_done > 0) {
+        return continue_plan(change);
+    }
+    if (change->steps_done > 0 && change->request->verb == PLAN_ADD) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node add refused: `%s` is unfinished; run that again, or undo it with "
+                            "`node remove`",
+                            journal->request);
+    }
+    warn_of_leftovers(change);
+    if (is_same && !is_valid) {
+        TRY(journal_remove(change->cluster));
+        return outcome_fail(OUTCOME_FAILED,
+                            "the nodes have changed since this command was interrupted; look at "
+                            "`%s status %s`; if you run it again, it begins a new change",
+                            command_name(), change->cluster->shown);
+    }
+    if (is_same) { /* its first roster may still be on its way, so make an equal one */
+        memcpy(change->facts.entropy, journal->entropy, sizeof journal->entropy);
+    }
+    return make_plan(change);
 }
 
 /* --- Steps --- */
@@ -403,9 +425,8 @@ static enum outcome confirm_unchanged(struct change *change)
     }
     TRY(wait_ready(cluster, &change->status, change->journal.plan.awaited));
     if (change->request->verb == PLAN_REPLACE) {
-        progress("%s has a healthy node, and `%s` names no other one; to rebuild a node on its own "
-                 "host, leave HOST out",
-                 change->request->words[1], change->request->words[0]);
+        progress("%s has a healthy node, and `%s` is not a member", change->request->words[1],
+                 change->request->words[0]);
     }
     print_result(change, "nothing to do; ");
     return OUTCOME_OK;

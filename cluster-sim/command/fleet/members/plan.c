@@ -322,8 +322,14 @@ static enum outcome plan_replace(struct planner *planner)
     if (old != 0 && planner->roles[old - 1] == ROSTER_LEAVING) {
         return refuse_leaving(planner, old);
     }
-    if ((old == 0 || old == there) && node_set_has(facts->ready, there)) {
+    if (old == 0 && node_set_has(facts->ready, there)) {
         return OUTCOME_OK; /* as after this very request */
+    }
+    if (old == there && node_set_has(facts->ready, there)) {
+        return refuse(planner, OUTCOME_FAILED,
+                      "node %u is healthy, and on %s already; to replace it on that host, leave "
+                      "HOST out",
+                      old, host);
     }
     if (old == 0) {
         return refuse_unknown(planner, request->words[0]);
