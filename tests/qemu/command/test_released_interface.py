@@ -83,7 +83,7 @@ class Interface(lab.TestCase):
         for line in REPORTS + BACKUP_REPORTS:
             secret = "--passphrase-file secret" if line in BACKUP_REPORTS else ""
             for path in members(json.loads(self.done(f"{line} {secret} -o json"))):
-                yield f"json {line}: {path}"
+                yield f"json {line}: `{path}`"
         self.done("create hosts --system small --hosts 127.0.0.2 --world-address 192.0.2.9/24 "
                   "--gateway none")  # it only writes files
         yield from directory_facts(self.place / "hosts")
