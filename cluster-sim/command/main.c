@@ -14,7 +14,6 @@
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"
-#include "include/check.h"
 
 /* An option that selects a command, as in `backup --list`, may stand anywhere before `--`. */
 static void move_to_front(const char *option, int count, char **texts)
@@ -46,6 +45,25 @@ static int match(const struct command *command, int count, char **texts)
     return count > 1 && strcmp(texts[1], space + 1) == 0 ? 2 : 0;
 }
 
+static enum outcome check_needs(const struct cluster *cluster, const struct command *command)
+{
+    if (command->needs & NEEDS_HOSTS) {
+        TRY(placement_require_hosts(cluster, command->name));
+    }
+    if ((command->needs & NEEDS_SWITCH) && !placement_of(cluster)->has_switch) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: the nodes of %s run on hosts, so there is no switch here",
+                            command->name, cluster->shown);
+    }
+    if (command->needs & NEEDS_LINUX) {
+        TRY(defaults_require_linux(cluster, command->name));
+    }
+    if ((command->needs & NEEDS_PYTHON) && !defaults_of(cluster)->has_prompt) {
+        TRY(system_need_python(cluster, command->name));
+    }
+    return OUTCOME_OK;
+}
+
 static enum outcome do_command(const struct command *command, int count, char **texts)
 {
     static struct cluster cluster;
@@ -73,26 +91,12 @@ static enum outcome do_command(const struct command *command, int count, char **
         const enum outcome refreshed = roster_client_update(&cluster);
         TRY(command->refresh == REFRESH_ALWAYS ? refreshed : OUTCOME_OK);
     }
-    if (command->prompt && !defaults_of(&cluster)->has_prompt) {
-        TRY(system_need_python(&cluster, command->name));
-    }
-    if (command->on_node != NULL || command->ask_node != NULL) {
-        TRY(cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node));
-    }
-    if (command->with != NULL) {
-        return command->with(&cluster, &arguments);
-    }
-    if (command->on_cluster != NULL) {
-        return command->on_cluster(&cluster);
-    }
+    TRY(check_needs(&cluster, command));
     if (command->on_node != NULL) {
+        TRY(cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node));
         return command->on_node(&cluster, node);
     }
-    if (command->ask_node != NULL) {
-        return command->ask_node(&cluster, node);
-    }
-    CHECK(command->ask_cluster != NULL);
-    return command->ask_cluster(&cluster);
+    return command->with(&cluster, &arguments);
 }
 
 /* No command is called so: what comes closest is named. */

@@ -11,9 +11,6 @@
 #include "cluster-sim/command/history/reset.h"
 #include "cluster-sim/command/legacy/item_object.h"
 #include "cluster-sim/command/legacy/migration.h"
-#include "cluster-sim/command/network/background.h"
-#include "cluster-sim/command/nodes/guard.h"
-#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/settings/resize.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/upgrade/upgrade.h"
@@ -69,8 +66,9 @@ static const struct command cmd_get = {
     .with = run_get,
 };
 
-static enum outcome run_world_reset(const struct cluster *cluster)
+static enum outcome run_world_reset(struct cluster *cluster, const struct arguments *arguments)
 {
+    (void)arguments;
     return command_world_reset(cluster, migration_afresh);
 }
 
@@ -81,7 +79,7 @@ static const struct command cmd_world_reset = {
     .details = "Deletes all files and programs of the old world. It is refused unless `status` "
                "shows the world as stopped. To keep the files, use `world reboot --cold`.",
     .example = "world reset demo",
-    .ask_cluster = run_world_reset,
+    .with = run_world_reset,
 };
 
 /* What a new world would bring, this one takes while it runs. */
@@ -160,35 +158,6 @@ static const struct command cmd_world_renew = {
     .with = run_world_renew,
 };
 
-static const struct command cmd_node_stop = {
-    .name = "node stop",
-    .form = "DIR NODE",
-    .summary = "shut a node down gracefully",
-    .details = "If it runs the world, the world moves to another node first.",
-    .example = "node stop demo 2",
-    .refresh = REFRESH_HOSTS,
-    .on_node = lifecycle_node_stop,
-};
-
-static const struct command cmd_node_start = {
-    .name = "node start",
-    .form = "DIR NODE",
-    .summary = "boot a node that is down",
-    .example = "node start demo 2",
-    .refresh = REFRESH_HOSTS,
-    .on_node = lifecycle_node_start,
-};
-
-static const struct command cmd_node_kill = {
-    .name = "node kill",
-    .form = "DIR NODE",
-    .summary = "kill a node, as in a power failure",
-    .details = "If it is the leader, a failover follows.",
-    .example = "node kill demo 1",
-    .refresh = REFRESH_HOSTS,
-    .on_node = lifecycle_node_kill,
-};
-
 static enum outcome run_recover(struct cluster *cluster, const struct arguments *arguments)
 {
     return recover_cluster(cluster, arguments_has(arguments, &yes_option), migration_afresh);
@@ -206,17 +175,6 @@ static const struct command cmd_recover = {
     .with = run_recover,
 };
 
-static const struct command cmd_stop = {
-    .name = "stop",
-    .form = "DIR",
-    .summary = "power off all nodes",
-    .details = "Files and running programs are kept, and resume at the next `start`. Port forwards "
-               "end; those with a chosen local port return then.",
-    .example = "stop demo",
-    .refresh = REFRESH_HOSTS,
-    .on_cluster = lifecycle_stop,
-};
-
 static enum outcome run_version(const struct arguments *arguments)
 {
     (void)arguments;
@@ -230,29 +188,6 @@ static const struct command cmd_version = {
     .summary = "print the release of this command and its kernel",
     .example = "--version",
     .alone = run_version,
-};
-
-static enum outcome run_switch(const struct arguments *arguments)
-{
-    return background_run(arguments_word(arguments, 0));
-}
-
-/* RELEASE is only there to be seen by others (network/holders.h). */
-static const struct command cmd_switch = {
-    .name = "switch",
-    .form = "DIR [RELEASE]",
-    .alone = run_switch,
-};
-
-static enum outcome run_guard(const struct arguments *arguments)
-{
-    return guard_run(arguments_word(arguments, 0), arguments_word(arguments, 1));
-}
-
-static const struct command cmd_guard = {
-    .name = "guard",
-    .form = "DIR NODE",
-    .alone = run_guard,
 };
 
 /* --- The table --- */
@@ -269,6 +204,8 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
     cmd_node_uninstall, cmd_fault_cut, cmd_fault_isolate, cmd_fault_heal, cmd_log, cmd_image,
     cmd_backup, cmd_restore, cmd_capture, cmd_backup_list, cmd_backup_verify, cmd_backup_prune,
     cmd_port, cmd_destroy, cmd_demo;
+extern const struct command cmd_stop, cmd_node_stop, cmd_node_start, cmd_node_kill, cmd_switch,
+    cmd_guard;
 extern const struct command cmd_node_add, cmd_node_remove, cmd_node_replace, cmd_node_set;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
 

@@ -1,5 +1,4 @@
-/* The list of all commands. table.c also defines those that need legacy/, or have no module of
- * their own. */
+/* The list of all commands. table.c also defines `--version`, and those that need legacy/. */
 #ifndef EIDOLON_COMMAND_TABLE_H
 #define EIDOLON_COMMAND_TABLE_H
 

@@ -14,6 +14,14 @@
 struct cluster;
 struct compose;
 
+/* What a command needs of its cluster. main.c refuses any other before it calls the handler. */
+enum command_need {
+    NEEDS_HOSTS = 1 << 0,
+    NEEDS_SWITCH = 1 << 1, /* a local cluster */
+    NEEDS_LINUX = 1 << 2,  /* not a MicroPython world */
+    NEEDS_PYTHON = 1 << 3, /* which not every Linux world has */
+};
+
 struct command {
     const char *name;    /* one word or two */
     const char *form;    /* the syntax after the name: arguments.h */
@@ -23,7 +31,7 @@ struct command {
     const char *example; /* what follows `eidolon`; one line */
 
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
-    bool prompt;                           /* it needs Python, which not every Linux world has */
+    unsigned needs;                        /* enum command_need, combined with | */
     bool looks; /* read-only, so allowed with the monitor's key (monitor.h) */
     /* Whether DIR first adopts a later roster, for handlers that do not (roster/client.h).
      * REFRESH_HOSTS: only for a cluster on hosts, and the command continues if that fails. */
@@ -33,10 +41,7 @@ struct command {
      * the argument NODE. A command whose DIR is optional sets the first two. */
     enum outcome (*alone)(const struct arguments *arguments);
     enum outcome (*with)(struct cluster *cluster, const struct arguments *arguments);
-    enum outcome (*on_cluster)(struct cluster *cluster);
     enum outcome (*on_node)(struct cluster *cluster, unsigned node);
-    enum outcome (*ask_cluster)(const struct cluster *cluster);
-    enum outcome (*ask_node)(const struct cluster *cluster, unsigned node);
     enum outcome (*in_project)(struct compose *compose, const struct arguments *arguments);
 
     /* Those that follow DIR, up to a NULL. Each has a name like "compose DIR up". */

@@ -119,6 +119,6 @@ const struct command cmd_desktop = {
     .details = "The link admits one browser, once, within ten minutes.",
     .options = {&open_option},
     .example = "desktop demo --open",
-    .prompt = true,
+    .needs = NEEDS_PYTHON,
     .with = command_desktop,
 };

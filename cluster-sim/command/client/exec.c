@@ -390,6 +390,6 @@ const struct command cmd_exec = {
     .options = {&session_option, &timeout_option},
     .example = "exec demo 'print(6 * 7)'",
     .deadline = &timeout_option,
-    .prompt = true,
+    .needs = NEEDS_PYTHON,
     .with = exec_source,
 };

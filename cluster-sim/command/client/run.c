@@ -464,11 +464,7 @@ static void choose_extent(struct program *program)
 static enum outcome choose_runner(struct program *program)
 {
     struct system_look look = {.python = PYTHON_UNTOLD};
-    if (!has_system(program) && program->alone) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "--alone needs a world with processes, which `%s world renew %s` makes",
-                            command_name(), program->cluster->shown);
-    }
+    TRY(program->alone ? defaults_require_linux(program->cluster, "run --alone") : OUTCOME_OK);
     if (defaults_of(program->cluster)->runs_python) {
         const char *end = strrchr(program->file, '.');
         program->is_linux = run_linux_is_program(program->file) &&

@@ -12,7 +12,6 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/forward_rule.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 #include "include/screen.h"
 
@@ -94,7 +93,6 @@ static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
 static enum outcome check_world(const struct cluster *cluster)
 {
     struct system_look look;
-    TRY(defaults_require_linux(cluster, "screen"));
     TRY(system_ask(cluster, "screen", &look));
     if (look.screen == SCREEN_UNTOLD) {
         return outcome_fail(OUTCOME_FAILED,
@@ -143,5 +141,6 @@ const struct command cmd_screen = {
                "once, within ten minutes. The world needs `create --system desktop` or --install.",
     .options = {&user_option, &open_option, &vnc_option, &install_option},
     .example = "screen demo --open",
+    .needs = NEEDS_LINUX,
     .with = screen_command,
 };

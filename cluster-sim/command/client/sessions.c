@@ -388,7 +388,7 @@ const struct command cmd_attach = {
     .details = "Ctrl-] detaches and leaves the session running.",
     .options = {&session_option},
     .example = "attach demo --session work",
-    .prompt = true,
+    .needs = NEEDS_PYTHON,
     .with = run_attach,
 };
 

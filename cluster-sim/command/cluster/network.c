@@ -8,7 +8,6 @@
 #include "cluster-sim/command/cluster/output.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/placement.h"
 
 static const struct command_option one_way_option = {"--one-way",
                                                      .help = "drop only the frames from A to B"};
@@ -24,15 +23,16 @@ static enum outcome cut(const struct cluster *cluster, unsigned from, unsigned t
     return background_ask(cluster, &call, "fault cut", request);
 }
 
-static enum outcome command_isolate(const struct cluster *cluster, unsigned node)
+static enum outcome command_isolate(struct cluster *cluster, unsigned node)
 {
     char request[64];
     (void)snprintf(request, sizeof request, "isolate %u", node);
     return background_ask(cluster, &call, "fault isolate", request);
 }
 
-static enum outcome command_heal(const struct cluster *cluster)
+static enum outcome command_heal(struct cluster *cluster, const struct arguments *arguments)
 {
+    (void)arguments;
     return background_ask(cluster, &call, "fault heal", "heal");
 }
 
@@ -57,13 +57,9 @@ static enum outcome command_capture(struct cluster *cluster, const struct argume
     return OUTCOME_OK;
 }
 
-static enum outcome command_port(const struct cluster *cluster)
+static enum outcome command_port(struct cluster *cluster, const struct arguments *arguments)
 {
-    if (!placement_of(cluster)->has_switch) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "port failed: the nodes of %s run on hosts, so there is no switch here",
-                            cluster->shown);
-    }
+    (void)arguments;
     TRY(background_ask(cluster, &call, "port", "ping"));
     printf("%s/port.sock\n", cluster->directory);
     if (strlen(cluster->directory) + sizeof "/port.sock" >
@@ -104,6 +100,7 @@ const struct command cmd_fault_cut = {
                "the clients' side. Not for a cluster on hosts.",
     .options = {&one_way_option},
     .example = "fault cut demo 1 2",
+    .needs = NEEDS_SWITCH,
     .with = run_fault_cut,
 };
 
@@ -112,7 +109,8 @@ const struct command cmd_fault_isolate = {
     .form = "DIR NODE",
     .summary = "cut all network links of a node",
     .example = "fault isolate demo 1",
-    .ask_node = command_isolate,
+    .needs = NEEDS_SWITCH,
+    .on_node = command_isolate,
 };
 
 const struct command cmd_fault_heal = {
@@ -120,7 +118,8 @@ const struct command cmd_fault_heal = {
     .form = "DIR",
     .summary = "restore all network links",
     .example = "fault heal demo",
-    .ask_cluster = command_heal,
+    .needs = NEEDS_SWITCH,
+    .with = command_heal,
 };
 
 const struct command cmd_capture = {
@@ -130,6 +129,7 @@ const struct command cmd_capture = {
     .details = "The capture runs in the background, up to 1 GiB. Not for a cluster on hosts.",
     .options = {&stop_option},
     .example = "capture demo frames.pcap",
+    .needs = NEEDS_SWITCH,
     .with = command_capture,
 };
 
@@ -140,5 +140,6 @@ const struct command cmd_port = {
     .details = "The socket is a port of the cluster's virtual switch. "
                "For TCP use `forward`. Not for a cluster on hosts.",
     .example = "port demo",
-    .ask_cluster = command_port,
+    .needs = NEEDS_SWITCH,
+    .with = command_port,
 };

@@ -194,8 +194,9 @@ enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
                               failed, node_set_count(nodes), command_name(), cluster->shown);
 }
 
-static enum outcome scrub_cluster(const struct cluster *cluster)
+static enum outcome scrub_cluster(struct cluster *cluster, const struct arguments *arguments)
 {
+    (void)arguments;
     return scrub_nodes(cluster, cluster->members);
 }
 
@@ -208,5 +209,5 @@ const struct command cmd_scrub = {
                "running. Nodes also do this by themselves, slowly, every two weeks.",
     .example = "scrub demo",
     .refresh = REFRESH_HOSTS,
-    .ask_cluster = scrub_cluster,
+    .with = scrub_cluster,
 };

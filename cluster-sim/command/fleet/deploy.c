@@ -166,12 +166,6 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     node_set known;
     TRY(install_options_parse(arguments, (unsigned)arguments->word_count - 1, &options));
     options.force = arguments_has(arguments, &force_option);
-    if (!placement_of(cluster)->has_agents) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "the nodes of %s run on this machine; to take them onto hosts: %s "
-                            "migrate DIR --hosts a,b,c ...",
-                            cluster->shown, command_name());
-    }
     TRY(refresh(cluster, &known));
     TRY(check_hosts(cluster, arguments));
     const node_set nodes = select_nodes(cluster, arguments);
@@ -208,5 +202,6 @@ const struct command cmd_deploy = {
     .options = {&install_bridge_option, &force_option, &install_code_option,
                 &install_address_option, &install_disk_option, &install_erase_option},
     .example = "deploy demo --bridge br1",
+    .needs = NEEDS_HOSTS,
     .with = deploy_command,
 };

@@ -13,7 +13,6 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/cold_reboot.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/status/status_services.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
@@ -100,7 +99,6 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
     struct system_look look = {.boots = 0};
     const bool at_once = arguments_has(arguments, &force_option);
     bool has_loss = false;
-    TRY(defaults_require_linux(cluster, WHAT));
     if (arguments_has(arguments, &cold_option)) {
         TRY(cold_reboot(cluster, at_once, &has_loss));
     } else {
@@ -133,5 +131,6 @@ const struct command cmd_world_reboot = {
     .options = {&force_option, &cold_option},
     .example = "world reboot demo",
     .refresh = REFRESH_HOSTS,
+    .needs = NEEDS_LINUX,
     .with = command_world_reboot,
 };

@@ -73,8 +73,10 @@ static enum outcome refuse_during_upgrade(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-static enum outcome command_world_acknowledge(const struct cluster *cluster)
+static enum outcome command_world_acknowledge(struct cluster *cluster,
+                                              const struct arguments *arguments)
 {
+    (void)arguments;
     TRY(refuse_during_upgrade(cluster));
     TRY(ask(cluster, "world acknowledge", "set acknowledged\n"));
     printf("the world no longer counts as damaged\n");
@@ -111,5 +113,5 @@ const struct command cmd_world_acknowledge = {
                "Python has ended and the objects are not restored. This repairs nothing: it only "
                "lets `status` report `ok` again.",
     .example = "world acknowledge demo",
-    .ask_cluster = command_world_acknowledge,
+    .with = command_world_acknowledge,
 };

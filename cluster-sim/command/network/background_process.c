@@ -6,9 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/network/background.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/placement.h"
@@ -151,3 +153,15 @@ void background_process_keep_ports(void)
         unlink("network");
     }
 }
+
+static enum outcome run_switch(const struct arguments *arguments)
+{
+    return background_run(arguments_word(arguments, 0));
+}
+
+/* RELEASE is only there to be seen by others (network/holders.h). */
+const struct command cmd_switch = {
+    .name = "switch",
+    .form = "DIR [RELEASE]",
+    .alone = run_switch,
+};

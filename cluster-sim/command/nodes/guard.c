@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/base/thread.h"
@@ -193,13 +194,13 @@ static void serve(int background, int card)
     }
 }
 
-enum outcome guard_run(const char *directory, const char *number)
+static enum outcome run_guard(const struct arguments *arguments)
 {
     static struct cluster cluster;
     char path[NODE_PATH_BYTES];
     unsigned node;
-    TRY(cluster_enter(&cluster, directory));
-    TRY(cluster_parse_node(&cluster, number, &node));
+    TRY(cluster_enter(&cluster, arguments_word(arguments, 0)));
+    TRY(cluster_parse_node(&cluster, arguments_word(arguments, 1), &node));
     umask(0077);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGHUP, SIG_IGN);
@@ -229,3 +230,5 @@ enum outcome guard_run(const char *directory, const char *number)
     remove_files(node); /* the command of release 0.2.0 does not know them */
     return OUTCOME_OK;
 }
+
+const struct command cmd_guard = {.name = "guard", .form = "DIR NODE", .alone = run_guard};

@@ -30,7 +30,4 @@ MUST_CHECK enum outcome guard_start(const struct cluster *cluster, unsigned node
 /* End the guard, if there is one, and remove its files. For a node whose QEMU has ended. */
 void guard_end(unsigned node);
 
-/* Be the guard of node `number` of the cluster in `directory`: the hidden subcommand `guard`. */
-enum outcome guard_run(const char *directory, const char *number);
-
 #endif

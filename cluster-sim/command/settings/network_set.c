@@ -253,12 +253,6 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
     };
     struct agent_settings target;
     struct hosts checked = cluster->hosts;
-    if (!placement_of(cluster)->has_agents) {
-        return outcome_fail(OUTCOME_USAGE,
-                            VERB " is for a cluster on hosts, and %s has a private network on this "
-                                 "machine; to move it, see: %s help migrate",
-                            cluster->shown, command_name());
-    }
     TRY(hand_edit_refuse(cluster, VERB, &options));
     TRY(hosts_change_network(&checked, &options));
     TRY(rolling_begin(cluster, &status, VERB, NULL));
@@ -291,5 +285,6 @@ const struct command cmd_network_set = {
     .options = {&address_option, &gateway_option, &resolver_option, &mtu_option},
     .example = "network set demo --resolver 192.168.1.53",
     .refresh = REFRESH_ALWAYS,
+    .needs = NEEDS_HOSTS,
     .with = run_network_set,
 };

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/cores.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -444,11 +445,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
                             "example: %s resize %s --size 16G",
                             command_name(), cluster->shown);
     }
-    if (cluster->world_program != BOOT_WORLD_LINUX && request->cores != 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a world of Python objects uses one core; see: %s help world renew",
-                            command_name());
-    }
+    TRY(request->cores != 0 ? defaults_require_linux(cluster, "resize --cores") : OUTCOME_OK);
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "a world of Python objects gets more memory as a new one: %s world "

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -49,11 +50,7 @@ static enum outcome check_node(const struct cluster *cluster, unsigned node)
 /* A world that does not answer may be unreachable because of its present VLAN. */
 static enum outcome check_world(const struct cluster *cluster)
 {
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a MicroPython world cannot use a VLAN; first: %s world renew %s",
-                            command_name(), cluster->shown);
-    }
+    TRY(defaults_require_linux(cluster, "vlan"));
     system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
     if (status.system.state != SYSTEM_UNKNOWN && !status.system.supports_vlan) {
         return outcome_fail(
@@ -114,12 +111,7 @@ static enum outcome restart_nodes(struct cluster *cluster)
 static enum outcome change(struct cluster *cluster, const char *text)
 {
     struct hosts hosts = cluster->hosts;
-    if (!placement_of(cluster)->has_agents) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "a VLAN is for a cluster on hosts, and the nodes of %s run on this "
-                            "machine; to move it, restore a backup with --hosts and --vlan",
-                            cluster->shown);
-    }
+    TRY(placement_require_hosts(cluster, "vlan"));
     TRY(hosts_parse_vlan(&hosts, text));
     hosts_vlan_text(&hosts, setting);
     TRY(rolling_begin(cluster, &status, "vlan", "its VLAN changes while it runs"));

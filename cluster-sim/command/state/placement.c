@@ -31,6 +31,17 @@ const struct placement *placement_of(const struct cluster *cluster)
     return cluster->hosts.count == 0 ? &local : &hosts;
 }
 
+enum outcome placement_require_hosts(const struct cluster *cluster, const char *what)
+{
+    if (placement_of(cluster) == &hosts) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_USAGE,
+                        "`%s` is for a cluster on hosts, and the nodes of %s run on this machine; "
+                        "to move them: %s migrate %s --hosts a,b,c ...",
+                        what, cluster->shown, command_name(), cluster->shown);
+}
+
 const char *placement_host(const struct cluster *cluster, unsigned node)
 {
     return placement_of(cluster) == &local ? NULL

@@ -27,6 +27,9 @@ struct placement {
 
 const struct placement *placement_of(const struct cluster *cluster);
 
+/* USAGE, reported: it is a local cluster, which the command `what` does not support. */
+MUST_CHECK enum outcome placement_require_hosts(const struct cluster *cluster, const char *what);
+
 /* The address of the host of `node`. NULL: the node runs on this machine. */
 const char *placement_host(const struct cluster *cluster, unsigned node);
 

@@ -10,7 +10,8 @@ entry for each word and option of each command, and `Table` fails until a new on
 The first kind is run here. The second is only an index: `Table` checks that the test exists, and
 that it or its helpers spell the command and the option. It cannot judge that test's assertions.
 
-In a LINE, DIR is a running cluster of fake nodes, and NEW a name that must stay unused.
+In a LINE, DIR is a running cluster of fake nodes with a MicroPython world, HOSTED an undeployed one
+on hosts with a Linux world, and NEW a name that must stay unused.
 """
 
 import ast
@@ -67,9 +68,9 @@ ARGUMENTS = {
                "--cores": "NEW --cores 17 => 1 to 16",
                "--protection-keys": "system with_protection_keys_a_program",
                **place_options("NEW", "arguments accelerator")},
-    "deploy": {"HOST": "data_loss wrong_host", "--bridge": "DIR --bridge a/b => a/b",
-               "--code": "DIR --code A => exactly one HOST",
-               **{option: f"DIR {option} a => add the --code"
+    "deploy": {"HOST": "data_loss wrong_host", "--bridge": "HOSTED --bridge a/b => a/b",
+               "--code": "HOSTED --code A => exactly one HOST",
+               **{option: f"HOSTED {option} a => add the --code"
                   for option in ("--address", "--disk", "--erase")},
                "--force": "stale_hosts before_a_resize"},
     "start": {"--timeout": "lab world_that_does_not_come"},
@@ -137,15 +138,17 @@ ARGUMENTS = {
     "object import": dict.fromkeys(["FILE", "PATH"], "object_transfer graph_reaches"),
     "rewind": dict.fromkeys(["MOMENT", "--yes"], "every_command restore_point_is_kept"),
     "desktop": {"--open": "data_loss desktop_opens"},
-    "object grant": {"PATH": "DIR / => must name an object",
-                     "--methods": "DIR /a --methods a,,b => --methods takes"},
+    "object grant": {"PATH": "HOSTED / => must name an object",
+                     "--methods": "HOSTED /a --methods a,,b => --methods takes"},
     "object revoke": {"GRANT": "DIR x => no grant has"},
-    "object link": {"PATH": "DIR /a/.. x => contains . or", "TOKEN": "DIR /a x => is no token",
-                    "--address": "DIR /a --address x => must be IPV4"},
+    "object link": {"PATH": "HOSTED /a/.. x => contains . or",
+                    "TOKEN": "HOSTED /a x => is no token",
+                    "--address": "HOSTED /a --address x => must be IPV4"},
     "object unlink": {"PATH": "DIR / => must name an object"},
     "object links": {"-o": "links granted_linked_listed"},
-    "screen": {"--user": "DIR --user a/b => a/b", "--open": "DIR --vnc --open => --open is for",
-               "--vnc": "DIR --vnc --open => does not go with --vnc",
+    "screen": {"--user": "HOSTED --user a/b => a/b",
+               "--open": "HOSTED --vnc --open => --open is for",
+               "--vnc": "HOSTED --vnc --open => does not go with --vnc",
                "--install": "screen_access what_is_missing"},
     "forward list": {"-o": "every_command forward_carries_udp"},
     "forward remove": MAPPING,
@@ -380,17 +383,29 @@ class Table(fakes.FakeTestCase):
             with open(os.path.join(place, name), "w") as file:
                 file.write(text)
         environment = {**lab.UNBORN, "XDG_CACHE_HOME": self.folder()}
+        hosted = os.path.join(self.folder(), "hosted")
+        self.assertExit(eidolon("create", hosted, *HOSTS.split(), environment=environment), OK)
         for name, argument, entry in self.entries():
             line, is_line, text = entry.partition(" => ")
             if is_line:
                 with self.subTest(name=name, argument=argument):
-                    words = [word.replace("DIR", cluster.directory) for word in shlex.split(line)]
+                    words = [hosted if word == "HOSTED" else word.replace("DIR", cluster.directory)
+                             for word in shlex.split(line)]
                     result = eidolon(*name.split(), *words, folder=place, environment=environment)
                     self.assertNotEqual(result.returncode, OK)
                     self.assertIn(text, result.stderr.partition("usage:")[0])
                     self.assertNotRegex(result.stderr, PARSER_REFUSAL)
                     self.assertEqual(sorted(os.listdir(place)), ["compose.yaml", "profile.yaml"])
         self.assertEqual(cluster.node(1)["pid"], pid)
+
+    def test_a_cluster_that_lacks_what_a_command_needs_is_refused_with_advice(self):
+        cluster = self.fake_cluster(nodes=1)
+        self.assertExit(cluster.try_command("deploy"), USAGE, "for a cluster on hosts", "migrate")
+        for name, *words in (["screen"], ["call", "/a", "b"], ["world reboot"], ["object list"],
+                             ["object grant", "/a"], ["object upgrade"],
+                             ["object import", "missing", "/a"]):
+            self.assertExit(eidolon(*name.split(), cluster.directory, *words), lab.FAILED,
+                            f"{name} failed", "world renew")
 
     def test_each_command_is_in_the_page_on_data_loss(self):
         """Either with what it destroys, or among those that destroy nothing."""

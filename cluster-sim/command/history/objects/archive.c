@@ -51,9 +51,7 @@ static enum outcome take_arguments(struct job *job, const char *path, const char
     if (*file == 0 || (strcmp(file, "-") != 0 && !cluster_resolve(cluster, file, job->file))) {
         return outcome_fail(OUTCOME_USAGE, "the file's name is empty or too long");
     }
-    return cluster->world_program == BOOT_WORLD_LINUX
-               ? OUTCOME_OK
-               : script_fail(&job->script, "it needs a world with CPython; see `world renew`");
+    return OUTCOME_OK;
 }
 
 static enum outcome fail_file(const struct job *job, const char *why)
@@ -229,7 +227,7 @@ const struct command cmd_object_export = {
                "FILE must not exist; - is standard output. It is not encrypted. The world keeps "
                "running, and does not change. What cannot be copied is listed.",
     .example = "object export demo /shop shop.objects",
-    .prompt = true,
+    .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = export_command,
 };
 
@@ -241,6 +239,6 @@ const struct command cmd_object_import = {
                "imported. Importing runs code from the file as root in the world, so import only "
                "files that you trust.",
     .example = "object import demo shop.objects /shop",
-    .prompt = true,
+    .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = import_command,
 };

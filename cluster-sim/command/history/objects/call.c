@@ -57,6 +57,7 @@ const struct command cmd_call = {
     .options = {&params_option, &timeout_option},
     .example = "call demo /acct deposit 5",
     .deadline = &timeout_option,
+    .needs = NEEDS_LINUX,
     .with = run_in_world,
 };
 
@@ -67,6 +68,7 @@ const struct command cmd_object_list = {
     .details = "PATH is a directory in the world; the default is /.",
     .options = {&output_option},
     .example = "object list demo /accounts",
+    .needs = NEEDS_LINUX,
     .with = run_in_world,
 };
 
@@ -77,5 +79,6 @@ const struct command cmd_object_show = {
     .details = HELP_OBJECT,
     .options = {&output_option},
     .example = "object show demo /acct",
+    .needs = NEEDS_LINUX,
     .with = run_in_world,
 };

@@ -306,6 +306,7 @@ const struct command cmd_object_grant = {
                "`object link`. A local cluster gets a persistent port forward for its grants.",
     .options = {&methods_option},
     .example = "object grant demo /ledger --methods record,totals",
+    .needs = NEEDS_LINUX,
     .with = grant_command,
 };
 
@@ -327,6 +328,7 @@ const struct command cmd_object_link = {
                "runs exactly once through failovers and power failures of either cluster.",
     .options = {&address_option},
     .example = "object link demo /ledger -",
+    .needs = NEEDS_LINUX,
     .with = link_command,
 };
 

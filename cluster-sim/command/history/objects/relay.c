@@ -31,11 +31,6 @@ static char revocations[(REVOCATIONS_MAX + 1) * REVOCATION_BYTES + 1];
 enum outcome relay_install(const struct cluster *cluster, const char *what)
 {
     char path[PATH_MAX];
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a MicroPython world has no links; first run: %s world renew %s",
-                            command_name(), cluster->shown);
-    }
     TRY(own_file_find(OWN_FILE_RELAY, path));
     struct tar_writer tar = tar_begin(tmpfile());
     tar_add_program(&tar, path, &RELAY_PROGRAM[1]);

@@ -91,11 +91,6 @@ static enum outcome query(const struct cluster *cluster, bool *has_stopped)
 
 static enum outcome check_release(const struct cluster *cluster)
 {
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            WHAT " needs a world with CPython; to get one: %s world renew %s",
-                            command_name(), cluster->shown);
-    }
     TRY(status_await_world(cluster, &status, WHAT, 0));
     const char *release = status.nodes[status.host].release;
     if (strcmp(release, RELEASE_TEXT) != 0) {
@@ -321,6 +316,6 @@ const struct command cmd_object_upgrade = {
                "point. If it is interrupted, run it again.",
     .options = {&dry_run_option, &yes_option},
     .example = WHAT " demo --dry-run",
-    .prompt = true,
+    .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = upgrade_objects,
 };

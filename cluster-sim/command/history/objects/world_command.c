@@ -5,10 +5,8 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/plain.h"
-#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "include/check.h"
 #include "include/object_command.h"
 
@@ -51,7 +49,6 @@ enum outcome world_command_run(const struct cluster *cluster, const char *what,
     if (output != NULL) {
         *output = NULL;
     }
-    TRY(defaults_require_linux(cluster, what));
     size_t count = 0;
     while (words[count] != NULL) {
         count++;

@@ -1,8 +1,8 @@
-/* `node lose-disk`: gives a node a blank disk. If no other node is known to hold the world, the old
- * disk is renamed to nodeN/ERASED_DISK_FILE instead of being deleted. */
+/* `stop`, and `node stop`, `start`, `kill` and `lose-disk`. */
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -31,7 +31,8 @@ static bool has_other_copy(const struct cluster *cluster, unsigned node)
     return found == STATUS_OK;
 }
 
-/* FAILED, reported: the node runs, or its disk cannot be replaced; the disk is unchanged then. */
+/* If no other node is known to hold the world, the old disk is kept as nodeN/ERASED_DISK_FILE.
+ * FAILED, reported: the node runs, or its disk cannot be replaced; the disk is unchanged then. */
 static enum outcome lose_disk_command(struct cluster *cluster, unsigned node)
 {
     status_collect(cluster, &status);
@@ -49,4 +50,50 @@ const struct command cmd_node_lose_disk = {
     .example = "node lose-disk demo 1",
     .refresh = REFRESH_HOSTS,
     .on_node = lose_disk_command,
+};
+
+const struct command cmd_node_stop = {
+    .name = "node stop",
+    .form = "DIR NODE",
+    .summary = "shut a node down gracefully",
+    .details = "If it runs the world, the world moves to another node first.",
+    .example = "node stop demo 2",
+    .refresh = REFRESH_HOSTS,
+    .on_node = lifecycle_node_stop,
+};
+
+const struct command cmd_node_start = {
+    .name = "node start",
+    .form = "DIR NODE",
+    .summary = "boot a node that is down",
+    .example = "node start demo 2",
+    .refresh = REFRESH_HOSTS,
+    .on_node = lifecycle_node_start,
+};
+
+const struct command cmd_node_kill = {
+    .name = "node kill",
+    .form = "DIR NODE",
+    .summary = "kill a node, as in a power failure",
+    .details = "If it is the leader, a failover follows.",
+    .example = "node kill demo 1",
+    .refresh = REFRESH_HOSTS,
+    .on_node = lifecycle_node_kill,
+};
+
+static enum outcome run_stop(struct cluster *cluster, const struct arguments *arguments)
+{
+    (void)arguments;
+    return lifecycle_stop(cluster);
+}
+
+const struct command cmd_stop = {
+    .name = "stop",
+    .form = "DIR",
+    .summary = "power off all nodes",
+    .details = "Files and running programs are kept, and resume at the next `start`. Port forwards "
+               "end; those with a chosen local port return then.",
+    .example = "stop demo",
+    .refresh = REFRESH_HOSTS,
+    .with = run_stop,
 };
