@@ -101,7 +101,7 @@ $(call unit_test,migration_words,$(call in_command,legacy/migration_words base/f
 
 # What `status` says of each state, from structs.
 $(call unit_test,$(addprefix status_,advice behind conditions storage), \
-	$(call in_command,$(addprefix nodes/status_,behind judge roster store) base/amount base/file))
+	$(call in_command,$(addprefix nodes/status/,behind judge roster store) base/amount base/file))
 $(call unit_test,status_conditions status_storage, \
 	$(call in_command,base/json base/timestamp base/names base/outcome),-ljansson)
 $(call unit_test,status_storage,$(call in_command,status/status_storage))
