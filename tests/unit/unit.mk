@@ -118,7 +118,7 @@ $(call unit_test,event_file, \
 # Both ends of the owner's connection to an agent, on real sockets.
 $(call unit_test,agent_link,$(call in_command,network/agent_link agent/owner_listener base/file))
 $(call unit_test,owner_client, \
-	$(call in_command,network/owner_client nodes/host_disk agent/owner_listener base/file), \
+	$(call in_command,network/owner_client nodes/hosts/disk agent/owner_listener base/file), \
 	$(call wrap,poll channel_open))
 
 # A port forward, with the command's lwIP.
