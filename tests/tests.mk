@@ -72,7 +72,7 @@ test-world: $(linux_image) $(world_run) $(python_archive) $(build)/small.tar
 image_tool_parts := tests/qemu/support/image_tool.c libsodium.a \
 	$(wildcard cluster-sim/command/rootfs/image/*.c) \
 	$(call in_command,$(addprefix rootfs/,container layers scratch system_file) \
-		$(addprefix base/,amount file outcome progress tar_head user_cache)) \
+		$(addprefix base/,amount child file outcome progress tar_head user_cache)) \
 	$(addprefix objects/programs/container/,index_reader.c rootfs.c)
 $(foreach variant,$(unit_variants), \
 	$(eval $(build)/$(variant)/tests/image_tool: $(call parts_of,$(variant),$(image_tool_parts))))

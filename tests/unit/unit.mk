@@ -72,6 +72,7 @@ $(call unit_test,page_rescue,,$(call wrap,log_open))
 $(call unit_test,disk_cache,$(call in_command,state/disk_cache))
 $(call unit_test,selfcheck_judging,$(call in_command,install/check/measurements))
 $(call unit_test,page_view,$(call in_command,disks/page_view))
+$(call unit_test,child,$(call in_command,base/child base/file))
 
 # What a user types.
 $(call unit_test,arguments,$(call in_command,base/amount base/arguments base/file base/outcome))

@@ -1,11 +1,10 @@
 #include "cluster-sim/command/agent/service.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/qemu.h"
 
@@ -35,15 +34,8 @@ bool service_manager_runs(void)
 int service_control(const char *verb, const char *service)
 {
     const char *const arguments[] = {"systemctl", "--quiet", verb, service, NULL};
-    pid_t child = fork();
-    if (child == 0) {
-        execvp(arguments[0], (char *const *)arguments); /* which promises not to write to them */
-        _exit(127);
-    }
-    int status = 0;
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+    const int end = child_wait(child_start(arguments, &(struct child_setup){0}));
+    return end < 0 ? 1 : end;
 }
 
 /* --- What it does --- */

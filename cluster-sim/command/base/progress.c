@@ -1,9 +1,5 @@
 #include "cluster-sim/command/base/progress.h"
 
-#include <poll.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
@@ -20,17 +16,6 @@ bool progress_is_due(void)
         last_ms = now_ms;
     }
     return is_due;
-}
-
-bool progress_await(pid_t child)
-{
-    const int ended = (int)syscall(SYS_pidfd_open, child, 0);
-    if (ended < 0) {
-        return false;
-    }
-    const bool runs = !descriptor_wait(ended, POLLIN, clock_ms() + COMMAND_PROGRESS_MS);
-    close(ended);
-    return runs;
 }
 
 struct progress_meter progress_begin(const char *work, uint64_t bytes)

@@ -4,13 +4,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/types.h>
 
 /* True once in COMMAND_PROGRESS_MS, counted from the first call; the caller then prints a line. */
 bool progress_is_due(void);
-
-/* Wait until a line is due. False: `child` has ended instead, or cannot be watched. */
-bool progress_await(pid_t child);
 
 /* Work of a known size. */
 struct progress_meter {

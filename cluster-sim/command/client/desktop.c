@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
@@ -64,16 +64,9 @@ static enum outcome open_port(const struct cluster *cluster, unsigned *port)
 /* The user's own browser. What it prints is not ours. */
 static bool show(const char *link)
 {
-    int status;
-    pid_t child = fork();
-    if (child == 0) {
-        if (freopen("/dev/null", "w", stdout) != NULL &&
-            freopen("/dev/null", "w", stderr) != NULL) {
-            (void)execlp("xdg-open", "xdg-open", link, (char *)NULL);
-        }
-        _exit(127);
-    }
-    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+    const char *const words[] = {"xdg-open", link, NULL};
+    const struct child_setup setup = {.output.path = "/dev/null", .errors.path = "/dev/null"};
+    return child_wait(child_start(words, &setup)) == 0;
 }
 
 /* Behind '#', which browsers keep to themselves: how the command is called for this cluster, so

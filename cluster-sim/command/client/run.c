@@ -11,11 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
@@ -303,10 +302,10 @@ static void on_interrupt(int number)
 /* Wait until a file changes or Ctrl-C. The program runs in `child`, 0 when it has ended. */
 static bool watch(const struct program *program, uint64_t mark, pid_t *child, enum outcome *outcome)
 {
-    int status;
     while (!interrupted || *child != 0) {
-        if (*child != 0 && waitpid(*child, &status, WNOHANG) == *child) {
-            *outcome = WIFEXITED(status) ? (enum outcome)WEXITSTATUS(status) : OUTCOME_FAILED;
+        if (*child != 0 && !child_runs(*child, 0)) {
+            const int end = child_wait(*child);
+            *outcome = end >= 0 ? (enum outcome)end : OUTCOME_FAILED;
             *child = 0;
             if (!interrupted) {
                 progress("[the program has ended; it runs again when a file changes]");
@@ -326,36 +325,21 @@ static bool watch(const struct program *program, uint64_t mark, pid_t *child, en
     return false;
 }
 
-/* It passes the signal on, and ends with the program. Returns 0, or the child if that takes too long. */
-static pid_t end_in_order(pid_t child)
-{
-    kill(child, SIGTERM);
-    for (unsigned waited_ms = 0; waited_ms < NAME_WAIT_MS; waited_ms += NAME_PAUSE_MS) {
-        if (waitpid(child, NULL, WNOHANG) == child) {
-            return 0;
-        }
-        sleep_ms(NAME_PAUSE_MS);
-    }
-    return child;
-}
-
 /* End the round: whatever of it still runs, in the child or in the world. */
 static enum outcome end_round(const struct program *program, pid_t child)
 {
     struct round *round = program->round;
     /* The world is about to say which session it is. */
-    for (unsigned waited_ms = 0; child != 0 && !is_linux(program) && round->session[0] == 0 &&
-                                 waited_ms < NAME_WAIT_MS && waitpid(child, NULL, WNOHANG) == 0;
+    for (unsigned waited_ms = 0; !is_linux(program) && round->session[0] == 0 &&
+                                 waited_ms < NAME_WAIT_MS && child_runs(child, 0);
          waited_ms += NAME_PAUSE_MS) {
         sleep_ms(NAME_PAUSE_MS);
     }
     if (child != 0 && is_linux(program)) {
-        child = end_in_order(child);
+        kill(child, SIGTERM); /* it passes that on, and ends with the program */
+        (void)child_runs(child, NAME_WAIT_MS);
     }
-    if (child != 0) {
-        kill(child, SIGKILL);
-        waitpid(child, NULL, 0);
-    }
+    child_kill(child);
     enum outcome outcome = OUTCOME_OK;
     if (round->beside) {
         outcome = report(program, "stop");
@@ -380,12 +364,11 @@ static enum outcome run_and_watch(const struct program *program)
         TRY(keep_undo(program, &has_undo));
         begun = true;
         fflush(stdout);
-        pid_t child = fork();
+        pid_t child = child_fork(&(struct child_setup){.death_signal = SIGTERM});
         if (child < 0) {
             return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
         }
         if (child == 0) {
-            (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
             outcome = execute(program);
             fflush(stdout);
             _exit((int)outcome);

@@ -1,15 +1,13 @@
 #include "cluster-sim/command/compose/build.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/outcome.h"
@@ -20,7 +18,7 @@
 #define REGISTRIES "containers/registries.conf"
 #define SEARCH_KEY "unqualified-search-registries"
 
-enum { NOT_EXECUTED = 127, REGISTRIES_BYTES_MAX = 1 << 20 };
+enum { REGISTRIES_BYTES_MAX = 1 << 20 };
 
 struct build {
     const json_t *keys; /* compose/file/build.h */
@@ -74,7 +72,8 @@ static const char *choose_program(struct build *build)
                        "apt-get install buildah";
 }
 
-static _Noreturn void execute(const struct build *build, const char *directory, pid_t parent)
+/* Uses up the words. */
+static const char *run(struct build *build, const char *directory, const char *verb)
 {
     const size_t count = json_array_size(build->words);
     const char **words = calloc(count + 2, sizeof *words);
@@ -83,31 +82,21 @@ static _Noreturn void execute(const struct build *build, const char *directory, 
     for (size_t at = 0; at < count; at++) {
         words[at + 1] = json_string_value(json_array_get(build->words, at));
     }
-    (void)signal(SIGPIPE, SIG_DFL);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent && chdir(directory) == 0 &&
-        freopen("/dev/null", "r", stdin) != NULL && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0) {
-        execvp(words[0], (char *const *)words);
-    }
-    perror(words[0]);
-    _exit(NOT_EXECUTED);
-}
-
-/* Uses up the words. */
-static const char *run(struct build *build, const char *directory, const char *verb)
-{
-    int status;
-    const pid_t parent = getpid(), child = fork();
-    if (child == 0) {
-        execute(build, directory, parent);
-    }
-    if (child < 0 || TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) != child) {
+    const struct child_setup setup = {.death_signal = SIGTERM,
+                                      .resets_sigpipe = true,
+                                      .input.path = "/dev/null",
+                                      .output.descriptor = STDERR_FILENO,
+                                      .directory = directory};
+    const pid_t child = child_start(words, &setup);
+    free(words);
+    if (child < 0) {
         return fault("cannot run %s: %s", build->program, strerror(errno));
     }
+    const int end = child_wait(child);
     json_array_clear(build->words);
-    return status == 0 ? NULL
-                       : fault("`%s %s` ended with %s %d; see its output above", build->program,
-                               verb, WIFSIGNALED(status) ? "signal" : "status",
-                               WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+    return end == 0 ? NULL
+                    : fault("`%s %s` ended with %s %d; see its output above", build->program, verb,
+                            end < 0 ? "signal" : "status", abs(end));
 }
 
 /* --- Its options --- */

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
@@ -87,16 +87,14 @@ static void fill_row(const struct registry *registry, struct row *row, const cha
 static void fill_rows(const struct registry *registry, struct row *rows, const char *host)
 {
     unsigned running = 0;
-    (void)signal(SIGCHLD, SIG_DFL);
     for (unsigned at = 0; at < registry->count; at++) {
         rows[at].directory = registry->directories[at];
         rows[at].state = "unknown";
         running -= running == PARALLEL_MAX && wait(NULL) > 0;
-        const pid_t child = fork();
+        const pid_t child = child_fork(&(struct child_setup){.death_signal = SIGKILL});
         if (child == 0) {
             static char line[BUFSIZ]; /* so that the children's messages do not mix */
             (void)setvbuf(stderr, line, _IOLBF, sizeof line);
-            (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
             (void)signal(SIGALRM, SIG_DFL);
             alarm(CLUSTER_S);
             fill_row(registry, &rows[at], host);

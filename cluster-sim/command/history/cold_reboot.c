@@ -4,10 +4,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
@@ -186,12 +185,11 @@ static pid_t request_halt(const struct cluster *cluster)
     char *words[] = {(char *)SERVICES_INIT, (char *)"0"};
     const struct shell_program program = {
         .cluster = cluster, .what = WHAT, .words = words, .count = sizeof words / sizeof *words};
-    const pid_t child = fork();
+    const struct child_setup setup = {
+        .death_signal = SIGKILL, .input.path = "/dev/null", .errors.path = "/dev/null"};
+    const pid_t child = child_fork(&setup);
     if (child == 0) {
-        const bool is_ready = prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-                              freopen("/dev/null", "r", stdin) != NULL &&
-                              freopen("/dev/null", "w", stderr) != NULL;
-        _exit(is_ready ? shell_run(&program) : SHELL_FAILED);
+        _exit(shell_run(&program));
     }
     return child;
 }
@@ -210,10 +208,7 @@ static void halt(const struct cluster *cluster)
         seen_ms = strcmp(look.boot_state, "stopping") == 0 ? clock_ms() : seen_ms;
     } while (strcmp(look.boot_state, "halted") != 0 && clock_ms() < seen_ms + HALT_BEGIN_MS &&
              clock_ms() < began_ms + HALT_MS);
-    if (child > 0) {
-        (void)kill(child, SIGKILL);
-        (void)waitpid(child, NULL, 0);
-    }
+    child_kill(child);
     if (strcmp(look.boot_state, "halted") != 0) {
         progress("the system does not shut down; its programs end as in a power failure");
     }

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/first_world.h"
@@ -267,7 +267,6 @@ static int be_alone(const struct cluster *cluster)
 static _Noreturn void remove_afterwards(const struct cluster *cluster, int alive)
 {
     char byte;
-    (void)setsid();
     (void)signal(SIGTERM, SIG_IGN);
     while (read(alive, &byte, 1) < 0 && errno == EINTR) {
     }
@@ -287,7 +286,7 @@ static enum outcome start_remover(struct copy *copy, const struct cluster *clust
         inner_cluster_remove(cluster, COPY_DIRECTORY); /* left by a loss of power */
     if (outcome == OUTCOME_OK && pipe2(ends, O_CLOEXEC) == 0) {
         copy->alive = ends[1];
-        copy->remover = fork();
+        copy->remover = child_fork(&(struct child_setup){.has_own_session = true});
         if (copy->remover == 0) {
             close(ends[1]);
             remove_afterwards(cluster, ends[0]);
@@ -371,14 +370,9 @@ bool copy_has_next_disk(const struct copy *copy, const struct cluster *cluster,
 
 void copy_close(struct copy *copy)
 {
-    if (copy->server > 0) { /* first, as it holds `alive` too */
-        (void)kill(copy->server, SIGKILL);
-        while (waitpid(copy->server, NULL, 0) < 0 && errno == EINTR) {
-        }
-    }
+    child_kill(copy->server); /* first, as it holds `alive` too */
     if (copy->alive >= 0) {
         close(copy->alive);
     }
-    while (copy->remover > 0 && waitpid(copy->remover, NULL, 0) < 0 && errno == EINTR) {
-    }
+    (void)child_wait(copy->remover);
 }

@@ -4,10 +4,10 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/overlay.h"
 #include "cluster-sim/command/state/disk.h"
@@ -61,10 +61,9 @@ static int write_heads(struct overlay *overlay, const struct world_source *sourc
                : errno;
 }
 
-static _Noreturn void serve(struct overlay *overlay, int listener, pid_t parent)
+static _Noreturn void serve(struct overlay *overlay, int listener)
 {
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
-        fcntl(listener, F_SETFL, 0) == 0) {
+    if (fcntl(listener, F_SETFL, 0) == 0) {
         for (int client; (client = accept(listener, NULL, NULL)) >= 0; close(client)) {
             overlay_serve(overlay, client);
         }
@@ -75,14 +74,13 @@ static _Noreturn void serve(struct overlay *overlay, int listener, pid_t parent)
 static int start_server(struct overlay *overlay, pid_t *server)
 {
     char path[NODE_PATH_BYTES];
-    const pid_t parent = getpid();
     const int listener = unix_listen(node_path(path, 1, OVERLAY_SOCKET));
     if (listener < 0) {
         return -listener;
     }
-    *server = fork();
+    *server = child_fork(&(struct child_setup){.death_signal = SIGKILL});
     if (*server == 0) {
-        serve(overlay, listener, parent);
+        serve(overlay, listener);
     }
     const int error = *server < 0 ? errno : 0;
     close(listener);

@@ -1,16 +1,14 @@
 #include "cluster-sim/command/network/tunnel.h"
 
-#include <errno.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
@@ -40,11 +38,7 @@ static void fall(struct tunnel *tunnel, uint64_t now_ms)
             tunnel_client_reset(&tunnel->clients[at]);
         }
     }
-    if (tunnel->ssh != 0) {
-        (void)kill(tunnel->ssh, SIGKILL);
-        while (waitpid(tunnel->ssh, NULL, 0) < 0 && errno == EINTR) {
-        }
-    }
+    child_kill(tunnel->ssh);
     if (tunnel->connection >= 0) {
         close(tunnel->connection);
     }
@@ -112,9 +106,8 @@ static void begin_connecting(struct tunnel *tunnel, uint64_t now_ms)
     tunnel->state = TUNNEL_CONNECTING;
 }
 
-/* Runs in the new process. ssh speaks on the connection that it finds as its standard input and
- * output, and ends with us. */
-static void become_ssh(const struct ssh_settings *settings, int connection, pid_t parent)
+/* ssh speaks on the connection that it finds as its standard input and output, and ends with us. */
+static pid_t run_ssh(const struct ssh_settings *settings, int connection)
 {
     const char *arguments[2 * SSH_SETTINGS_MAX + 16] = {"ssh",  "-F",
                                                         "none", "-N",
@@ -129,16 +122,12 @@ static void become_ssh(const struct ssh_settings *settings, int connection, pid_
     }
     arguments[filled++] = SSH_SETTINGS_HOST;
     arguments[filled] = NULL;
-    sigset_t none;
-    (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)signal(SIGPIPE, SIG_DFL);
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
-        dup2(connection, STDIN_FILENO) >= 0 && dup2(connection, STDOUT_FILENO) >= 0) {
-        (void)execvp(arguments[0], (char *const *)arguments);
-        (void)fprintf(stderr, "tunnel: cannot run ssh: %s\n", strerror(errno));
-    }
-    _exit(1);
+    const struct child_setup setup = {.death_signal = SIGKILL,
+                                      .unblocks_signals = true,
+                                      .resets_sigpipe = true,
+                                      .input.descriptor = connection,
+                                      .output.descriptor = connection};
+    return child_start(arguments, &setup);
 }
 
 static bool start_ssh(struct tunnel *tunnel)
@@ -153,10 +142,7 @@ static bool start_ssh(struct tunnel *tunnel)
         return false;
     }
     (void)unlink(SSH_CONTROL_FILE);
-    pid_t parent = getpid(), child = fork();
-    if (child == 0) {
-        become_ssh(&settings, tunnel->connection, parent);
-    }
+    const pid_t child = run_ssh(&settings, tunnel->connection);
     tunnel->ssh = child > 0 ? child : 0;
     return child > 0;
 }
@@ -175,9 +161,10 @@ static void look_at_connecting(struct tunnel *tunnel, uint64_t now_ms)
 
 static bool ssh_has_ended(struct tunnel *tunnel)
 {
-    if (tunnel->ssh == 0 || waitpid(tunnel->ssh, NULL, WNOHANG) == 0) {
+    if (tunnel->ssh == 0 || child_runs(tunnel->ssh, 0)) {
         return false;
     }
+    (void)child_wait(tunnel->ssh);
     tunnel->ssh = 0;
     return true;
 }

@@ -1,15 +1,14 @@
 #include "cluster-sim/command/rootfs/debian.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum { NO_TOOL = 90, NO_SOURCE = 91, NO_PACKAGE = 92, NO_KEYRING = 93 };
@@ -52,33 +51,33 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
 const char *debian_write(const struct arguments *arguments, const char *desktop,
                          struct stretch *tar)
 {
-    const char *words[SHELL_WORDS + ARGUMENT_VARIABLES_MAX + 1] = {"sh", "-c", debian_script, "sh"};
+    const char *words[SHELL_WORDS + ARGUMENT_VARIABLES_MAX + 1] = {"/bin/sh", "-c", debian_script,
+                                                                   "sh"};
     memcpy(words + SHELL_WORDS, arguments->packages, arguments->package_count * sizeof *words);
     char gateway[16];
     const uint8_t *address = private_gateway_address;
-    int status = 0;
     (void)snprintf(gateway, sizeof gateway, "%u.%u.%u.%u", address[0], address[1], address[2],
                    address[3]);
     progress("making a Debian 12 from this machine's sources of packages; that takes %s",
              desktop[0] == 0 ? "a minute" : "a few minutes");
-    pid_t maker = fork();
+    const pid_t maker =
+        child_fork(&(struct child_setup){.resets_sigpipe = true, .output.descriptor = tar->file});
+    if (maker < 0) {
+        return fault("no process can make it: %s", strerror(errno));
+    }
     if (maker == 0) {
-        (void)signal(SIGPIPE, SIG_DFL);
-        if (dup2(tar->file, STDOUT_FILENO) >= 0 && setenv("GATEWAY", gateway, 1) == 0 &&
-            setenv("DESKTOP", desktop, 1) == 0) {
-            execv("/bin/sh", (char *const *)words);
+        if (setenv("GATEWAY", gateway, 1) == 0 && setenv("DESKTOP", desktop, 1) == 0) {
+            child_exec(words);
         }
         _exit(NO_TOOL);
     }
-    for (const uint64_t began_ms = clock_ms(); progress_await(maker);) {
+    for (const uint64_t began_ms = clock_ms(); child_runs(maker, COMMAND_PROGRESS_MS);) {
         progress("  downloading and installing packages: %u s",
                  (unsigned)((clock_ms() - began_ms) / 1000));
     }
-    if (maker < 0 || waitpid(maker, &status, 0) != maker) {
-        return fault("no process can make it: %s", strerror(errno));
-    }
+    const int end = child_wait(maker);
     tar->bytes = (uint64_t)lseek(tar->file, 0, SEEK_END);
-    switch (WIFEXITED(status) ? WEXITSTATUS(status) : -1) {
+    switch (end) {
     case 0:
         return NULL;
     case NO_TOOL:

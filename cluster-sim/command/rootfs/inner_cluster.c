@@ -1,18 +1,17 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/own_files.h"
-#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/swap.h"
@@ -21,7 +20,7 @@
 static void follow_start(pid_t pid)
 {
     char line[256];
-    while (progress_await(pid)) {
+    while (child_runs(pid, COMMAND_PROGRESS_MS)) {
         if (interrupt_waits()) {
             (void)kill(pid, SIGINT);
             return;
@@ -37,24 +36,19 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
     char command[PATH_MAX], line[256];
     TRY(own_file_find(OWN_FILE_COMMAND, command));
     unlink(INNER_CLUSTER_LOG);
-    pid_t pid = fork();
-    if (pid == 0) {
-        sigset_t none;
-        sigemptyset(&none);
-        sigprocmask(SIG_SETMASK, &none, NULL); /* blocked while a directory is being created */
-        int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND, 0600);
-        dup2(log, STDOUT_FILENO);
-        dup2(log, STDERR_FILENO);
-        execl(command, command, verb, directory, (char *)NULL);
-        _exit(OUTCOME_FAILED);
+    const char *const words[] = {command, verb, directory, NULL};
+    /* If no log can be created, the child still runs: `destroy` may free the space. */
+    const int log = open(INNER_CLUSTER_LOG, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    const struct child_setup setup = {
+        .unblocks_signals = true, .output.descriptor = log, .errors.descriptor = log};
+    const pid_t pid = child_start(words, &setup);
+    if (log >= 0) {
+        close(log);
     }
-    if (pid > 0 && strcmp(verb, "start") == 0) {
+    if (strcmp(verb, "start") == 0) {
         follow_start(pid);
     }
-    int status = 0;
-    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (pid > 0 && WIFEXITED(status) && WEXITSTATUS(status) == OUTCOME_OK) {
+    if (child_wait(pid) == OUTCOME_OK) {
         return OUTCOME_OK;
     }
     if (interrupt_waits()) { /* the child got the signal too */

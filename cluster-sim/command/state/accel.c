@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/boot_config.h"
@@ -214,28 +214,18 @@ static const char *await_clock(int output)
  * one. Where KVM starts and fails later, neither comes. */
 static const char *why_probe_fails(const char *const arguments[])
 {
-    const char *qemu = arguments[0];
     int output[2];
     if (pipe2(output, O_CLOEXEC) != 0) {
         return quote_qemu(strerror(errno));
     }
-    pid_t child = fork();
-    if (child == 0) {
-        int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-        if (nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
-            dup2(output[1], STDERR_FILENO) >= 0 && dup2(output[1], STDOUT_FILENO) >= 0) {
-            execvp(qemu, (char *const *)arguments); /* which promises not to write to them */
-            perror(qemu);
-        }
-        _exit(1);
-    }
+    const struct child_setup setup = {
+        .input.path = "/dev/null", .output.descriptor = output[1], .errors.descriptor = output[1]};
+    const pid_t child = child_start(arguments, &setup);
     const char *reason = child < 0 ? quote_qemu(strerror(errno)) : NULL;
     close(output[1]);
     if (child > 0) {
         reason = await_clock(output[0]);
-        kill(child, SIGKILL);
-        while (waitpid(child, NULL, 0) < 0 && errno == EINTR) {
-        }
+        child_kill(child);
     }
     close(output[0]);
     return reason;

@@ -2,10 +2,9 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
@@ -199,13 +198,7 @@ static bool await_follower(pid_t child, int code)
 {
     const bool is_bounded = code == SHELL_FAILED || code == CONTAINER_FAILED ||
                             code == 128 + SIGHUP || code == 128 + SIGQUIT;
-    int status = 0;
-    for (int left_s = DEADLINE_CLIENT_S;
-         left_s > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, is_bounded ? WNOHANG : 0)) == 0;
-         left_s--) {
-        (void)sleep(1);
-    }
-    return status == 0;
+    return (is_bounded && child_runs(child, DEADLINE_CLIENT_S * 1000)) || child_wait(child) == 0;
 }
 
 static json_t *attached_words(const char *verb, const struct arguments *arguments, json_t *started)
@@ -222,18 +215,16 @@ static json_t *attached_words(const char *verb, const struct arguments *argument
 static enum outcome attend(const struct compose *compose, const struct arguments *arguments,
                            json_t *started)
 {
-    const pid_t parent = getpid();
+    const struct child_setup setup = {.has_own_session = true, .death_signal = SIGKILL};
     (void)fflush(stdout);
-    const pid_t child = freopen("/dev/null", "r", stdin) == NULL ? -1 : fork();
+    const pid_t child = freopen("/dev/null", "r", stdin) == NULL ? -1 : child_fork(&setup);
     if (child < 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "the services run, but their output cannot be followed: %s",
                             strerror(errno));
     }
     if (child == 0) {
-        (void)setsid();
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        _exit(getppid() == parent ? (int)follow(compose, arguments, started) : 0);
+        _exit((int)follow(compose, arguments, started));
     }
     const bool aborts =
         arguments_has(arguments, &abort_option) || arguments_has(arguments, &code_option);

@@ -6,11 +6,10 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
@@ -50,7 +49,6 @@ static _Noreturn void be_child(const struct data_transfer *transfer, int pipe)
     (void)signal(SIGHUP, action);
     (void)signal(SIGINT, action);
     (void)signal(SIGTERM, action);
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     stream.file = fdopen(pipe, transfer->is_upload ? "w" : "r");
     CHECK(stream.file != NULL);
     (void)setvbuf(stream.file, buffer, _IOFBF, sizeof buffer);
@@ -85,7 +83,7 @@ static int run_verb(const struct data_transfer *transfer, int pipe, int errors)
 static enum outcome judge(const struct data_transfer *transfer, int status, int code,
                           const char *errors)
 {
-    if (WIFEXITED(status) && WEXITSTATUS(status) == CHILD_FAILED) {
+    if (status == CHILD_FAILED) {
         return OUTCOME_FAILED;
     }
     if (*errors != 0) {
@@ -101,8 +99,9 @@ static enum outcome judge(const struct data_transfer *transfer, int status, int 
 
 enum outcome data_transfer_run(const struct data_transfer *transfer)
 {
-    int ends[2], status = -1;
-    const pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    int ends[2];
+    const struct child_setup setup = {.death_signal = SIGTERM};
+    const pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? child_fork(&setup) : -1;
     if (child < 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot start a process: %s", strerror(errno));
     }
@@ -116,7 +115,7 @@ enum outcome data_transfer_run(const struct data_transfer *transfer)
     if (code != 0) {
         (void)kill(child, SIGTERM); /* it may wait for the user's pipe */
     }
-    (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    const int status = child_wait(child);
     char *errors = close_capture(capture);
     const enum outcome outcome = judge(transfer, status, code, errors);
     free(errors);

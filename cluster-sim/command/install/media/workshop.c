@@ -1,19 +1,18 @@
 #include "cluster-sim/command/install/media/workshop.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/limits.h"
 
-enum { FILES_OPEN_MAX = 16, EXIT_NOT_FOUND = 127 };
+enum { FILES_OPEN_MAX = 16 };
 
 /* Each comes from a different package; without one, GRUB silently builds an incomplete image. */
 enum outcome workshop_check_tools(const char *const *programs, const char *product)
@@ -64,52 +63,40 @@ const char *workshop_path(char path[WORKSHOP_PATH_BYTES], const struct workshop 
     return path;
 }
 
-/* The tool's own temporary files stay in the workshop too. */
-static _Noreturn void become_tool(const struct workshop *workshop, const char *const *arguments)
-{
-    umask(0077);
-    const int log = chdir(workshop->path) == 0
-                        ? open("log", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)
-                        : -1;
-    if (log < 0 || dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0 ||
-        setenv("TMPDIR", workshop->path, 1) != 0) {
-        _exit(EXIT_NOT_FOUND);
-    }
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)signal(SIGPIPE, SIG_DFL);
-    execvp(arguments[0], (char *const *)arguments);
-    _exit(EXIT_NOT_FOUND);
-}
-
 enum outcome workshop_run(const struct workshop *workshop, const char *const *arguments,
                           const char *result, const char *product)
 {
-    const pid_t child = fork();
+    char path[WORKSHOP_PATH_BYTES], why[256];
+    const struct child_setup setup = {.unblocks_signals = true,
+                                      .resets_sigpipe = true,
+                                      .output.path = workshop_path(path, workshop, "log"),
+                                      .errors.descriptor = STDOUT_FILENO,
+                                      .directory = workshop->path};
+    const pid_t child = child_fork(&setup);
     if (child < 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot run %s: %s", arguments[0], strerror(errno));
     }
     if (child == 0) {
-        become_tool(workshop, arguments);
+        umask(0077);
+        if (setenv("TMPDIR", workshop->path, 1) == 0) { /* for the tool's own temporary files */
+            child_exec(arguments);
+        }
+        _exit(CHILD_NOT_RUN);
     }
-    while (progress_await(child)) {
+    while (child_runs(child, COMMAND_PROGRESS_MS)) {
         if (interrupt_waits()) {
             (void)kill(child, SIGKILL);
         }
     }
-    int status = 0;
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    char path[WORKSHOP_PATH_BYTES], why[256];
+    const int status = child_wait(child);
     struct stat about;
     if (status == 0 && stat(workshop_path(path, workshop, result), &about) == 0 &&
         about.st_size > 0) {
         return OUTCOME_OK;
     }
-    if (WIFSIGNALED(status)) {
+    if (status < 0) {
         return outcome_fail(OUTCOME_FAILED, "%s was ended by signal %d; nothing was left behind",
-                            arguments[0], WTERMSIG(status));
+                            arguments[0], -status);
     }
     file_last_line(workshop_path(path, workshop, "log"), why, sizeof why);
     return outcome_fail(OUTCOME_FAILED, "%s could not make %s: %s", arguments[0], product,

@@ -1,36 +1,27 @@
 #include "cluster-sim/command/nodes/hosts/shell.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#include "cluster-sim/command/base/child.h"
 
 /* Takes `from`. */
 static int run(const char *host, const char *line, int from, int to)
 {
     /* One that is gone for good must not keep its user waiting for minutes. */
     const char *const arguments[] = {"ssh", "-ToConnectTimeout=15", host, line, NULL};
-    pid_t child = from < 0 ? -1 : fork();
-    if (child == 0) {
-        if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && dup2(from, STDIN_FILENO) >= 0 &&
-            dup2(to, STDOUT_FILENO) >= 0) {
-            execvp(arguments[0],
-                   (char *const *)arguments); /* which promises not to write to them */
-        }
-        _exit(HOST_SHELL_NO_SSH);
+    const struct child_setup setup = {
+        .death_signal = SIGTERM, .input.descriptor = from, .output.descriptor = to};
+    if (from < 0) {
+        return HOST_SHELL_NO_SSH;
     }
-    int status = 0;
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (from >= 0) {
-        close(from);
-    }
-    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : HOST_SHELL_NO_SSH;
+    const int end = child_wait(child_start(arguments, &setup));
+    close(from);
+    return end < 0 || end == CHILD_NOT_RUN ? HOST_SHELL_NO_SSH : end;
 }
 
 int host_shell_run(const char *host, const char *line, const char *input)

@@ -1,22 +1,20 @@
 #include "cluster-sim/command/rootfs/image/skopeo.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "include/check.h"
 
-enum { WORDS_MAX = 24, MESSAGE_BYTES = 4096, SHOWN_HALF_BYTES = 250, NOT_EXECUTED = 127 };
+enum { WORDS_MAX = 24, MESSAGE_BYTES = 4096, SHOWN_HALF_BYTES = 250 };
 
 #define RETRY "check the network and the registry's address, then try again"
 #define LOGIN "check the name, or log in with `skopeo login REGISTRY`"
@@ -92,33 +90,24 @@ static const char *work_without_colon(const struct skopeo *skopeo, char path[CAC
 
 /* --- The process --- */
 
-static bool redirect(int target, const char *path, int flags)
+static pid_t start_skopeo(const struct skopeo *skopeo, const char *const *words)
 {
-    const int descriptor = open(path, flags | O_CLOEXEC, 0600);
-    return descriptor >= 0 && dup2(descriptor, target) == target;
-}
-
-static _Noreturn void execute(const struct skopeo *skopeo, const char *const *words, pid_t parent)
-{
-    char path[CACHE_PATH_BYTES];
-    const int create = O_WRONLY | O_CREAT | O_TRUNC;
-    (void)signal(SIGPIPE, SIG_DFL);
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
-        redirect(STDERR_FILENO, work_path(skopeo, "stderr", path), create) &&
-        redirect(STDOUT_FILENO, work_path(skopeo, "stdout", path), create) &&
-        redirect(STDIN_FILENO, "/dev/null", O_RDONLY) &&
-        (skopeo->reference->is_registry || chdir(skopeo->directory) == 0)) {
-        execvp(words[0], (char *const *)words);
-    }
-    perror("cannot run skopeo");
-    _exit(NOT_EXECUTED);
+    char output[CACHE_PATH_BYTES], errors[CACHE_PATH_BYTES];
+    const struct child_setup setup = {
+        .death_signal = SIGKILL,
+        .resets_sigpipe = true,
+        .input.path = "/dev/null",
+        .output.path = work_path(skopeo, "stdout", output),
+        .errors.path = work_path(skopeo, "stderr", errors),
+        .directory = skopeo->reference->is_registry ? NULL : skopeo->directory};
+    return child_start(words, &setup);
 }
 
 /* Print progress until it ends. False: a registry stalled, for which skopeo has no timeout. */
 static bool watch(const struct skopeo *skopeo, pid_t child, uint64_t first_bytes)
 {
     uint64_t last_bytes = first_bytes, changed_ms = clock_ms();
-    while (progress_await(child)) {
+    while (child_runs(child, COMMAND_PROGRESS_MS)) {
         const uint64_t bytes = cache_bytes(skopeo->cache);
         changed_ms = bytes == last_bytes ? changed_ms : clock_ms();
         last_bytes = bytes;
@@ -166,10 +155,9 @@ static const char *explain_failure(struct skopeo *skopeo, int status)
         return fault("no space left in %.400s; free some, or set XDG_CACHE_HOME",
                      skopeo->cache->path);
     }
-    if (WIFSIGNALED(status) || message[0] == 0) {
-        return fault("skopeo ended with %s %d; try again",
-                     WIFSIGNALED(status) ? "signal" : "status",
-                     WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+    if (status < 0 || message[0] == 0) {
+        return fault("skopeo ended with %s %d; try again", status < 0 ? "signal" : "status",
+                     abs(status));
     }
     const char *advice = "";
     for (size_t at = 0; at < sizeof failures / sizeof *failures && *advice == 0; at++) {
@@ -206,18 +194,12 @@ static const char *run_for_variant(struct skopeo *skopeo, const char *variant,
     }
     skopeo->failure = SKOPEO_REFUSED;
     const uint64_t first_bytes = cache_bytes(skopeo->cache);
-    const pid_t parent = getpid(), child = fork();
+    const pid_t child = start_skopeo(skopeo, words);
     if (child < 0) {
         return fault("cannot run skopeo: %s", strerror(errno));
     }
-    if (child == 0) {
-        execute(skopeo, words, parent);
-    }
-    int status;
     const bool has_stalled = !watch(skopeo, child, first_bytes);
-    if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) != child) {
-        return fault("cannot wait for skopeo: %s", strerror(errno));
-    }
+    const int status = child_wait(child);
     if (has_stalled) {
         skopeo->failure = SKOPEO_STALLED;
         return fault("the registry sent nothing for %d seconds; " RETRY, IMAGE_STALL_S);
