@@ -210,15 +210,11 @@ static enum outcome forward_add(struct cluster *cluster, const struct arguments 
 
 enum outcome forward_keep(struct cluster *cluster, struct forward_rule *rule)
 {
-    enum outcome outcome = background_process_prepare(cluster);
-    if (outcome == OUTCOME_OK && rule->host_port == 0) {
-        outcome = open_rule(cluster, rule);
-    }
-    outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
-    if (outcome == OUTCOME_OK) {
-        outcome = add_persistent(cluster, rule);
-        cluster_unlock(cluster);
-    }
+    TRY(background_process_prepare(cluster));
+    TRY(rule->host_port == 0 ? open_rule(cluster, rule) : OUTCOME_OK);
+    TRY(cluster_lock(cluster));
+    const enum outcome outcome = add_persistent(cluster, rule);
+    cluster_unlock(cluster);
     return outcome;
 }
 
@@ -342,12 +338,10 @@ static enum outcome remove_matching(const struct cluster *cluster, struct forwar
 static enum outcome forward_remove(struct cluster *cluster, const struct arguments *arguments)
 {
     struct forward_rule pattern;
-    enum outcome outcome = take_rule(cluster, arguments, &remove_node_option, &pattern);
-    outcome = outcome == OUTCOME_OK ? cluster_lock(cluster) : outcome;
-    if (outcome == OUTCOME_OK) {
-        outcome = remove_matching(cluster, &pattern, true);
-        cluster_unlock(cluster);
-    }
+    TRY(take_rule(cluster, arguments, &remove_node_option, &pattern));
+    TRY(cluster_lock(cluster));
+    const enum outcome outcome = remove_matching(cluster, &pattern, true);
+    cluster_unlock(cluster);
     return outcome;
 }
 

@@ -308,24 +308,23 @@ static enum outcome narrow_all(const struct plan *plan)
 
 enum outcome compose_ports_open(const struct plan *plan)
 {
-    enum outcome outcome = plan->request->listen != NULL ? narrow_all(plan) : OUTCOME_OK;
+    TRY(plan->request->listen != NULL ? narrow_all(plan) : OUTCOME_OK);
     for (size_t at = 0; at < plan->count; at++) {
-        for (size_t i = 0; outcome == OUTCOME_OK && i < json_array_size(plan->services[at].ports);
-             i++) {
+        for (size_t i = 0; i < json_array_size(plan->services[at].ports); i++) {
             const json_t *port = json_array_get(plan->services[at].ports, i);
             struct forward_rule rule = rule_of(port);
             rule.host_port = (uint16_t)member_number(port, "local");
             if (needs_forward(plan->cluster, port)) {
                 (void)forward_rule_set_address(&rule, member_text(port, "listen"));
-                outcome = forward_keep(plan->cluster, &rule);
-                outcome = outcome == OUTCOME_OK ? record(plan->cluster, &rule, true) : outcome;
+                TRY(forward_keep(plan->cluster, &rule));
+                TRY(record(plan->cluster, &rule, true));
             }
         }
     }
-    const int error = outcome == OUTCOME_OK && plan->listen != NULL
+    const int error = plan->listen != NULL
                           ? file_write(COMPOSE_LISTEN_FILE, plan->listen, strlen(plan->listen))
                           : 0;
-    return error == 0 ? outcome : files_fail_write(plan->cluster, COMPOSE_LISTEN_FILE, error);
+    return error == 0 ? OUTCOME_OK : files_fail_write(plan->cluster, COMPOSE_LISTEN_FILE, error);
 }
 
 static bool is_published(const json_t *world, const struct forward_rule *rule)
@@ -345,16 +344,15 @@ static enum outcome close_others(struct cluster *cluster, const struct plan *pla
 {
     struct forward_rules rules;
     const int error = forward_rules_read(COMPOSE_FORWARDS_FILE, &rules);
-    enum outcome outcome =
-        error == 0 ? OUTCOME_OK : files_fail_write(cluster, COMPOSE_FORWARDS_FILE, error);
-    for (unsigned at = 0; outcome == OUTCOME_OK && at < rules.count; at++) {
+    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, COMPOSE_FORWARDS_FILE, error));
+    for (unsigned at = 0; at < rules.count; at++) {
         if ((plan == NULL || !is_planned(plan, &rules.all[at])) &&
             !is_published(world, &rules.all[at])) {
-            outcome = forward_drop(cluster, &rules.all[at]);
-            outcome = outcome == OUTCOME_OK ? record(cluster, &rules.all[at], false) : outcome;
+            TRY(forward_drop(cluster, &rules.all[at]));
+            TRY(record(cluster, &rules.all[at], false));
         }
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 enum outcome compose_ports_close(struct cluster *cluster, const struct plan *plan)
