@@ -63,7 +63,8 @@ $(call unit_test,encrypted_file,,-lzstd)
 $(call unit_test,repository,$(filter cluster-sim/command/backup/repository/%,$(command_sources)) \
 	$(call in_command,disks/encrypted_file base/amount base/file base/progress), \
 	-lzstd $(call wrap,write fsync rename unlink mkdir crypto_pwhash_argon2id))
-$(call unit_test,tar_write,$(call in_command,client/tar_write base/file base/outcome),-larchive)
+$(call unit_test,tar_write,$(call in_command,client/tar_write base/file base/outcome) \
+	objects/programs/file_stream/walk.c,-larchive)
 
 # The command's reader of disks beside whole nodes: each has registers for a world's birth, and neither runs any.
 $(call unit_test,stopped_rewind page_rescue, \

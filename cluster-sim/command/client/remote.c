@@ -1,6 +1,7 @@
 #include "cluster-sim/command/client/remote.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -287,16 +288,14 @@ enum outcome remote_ask(struct remote *remote, const char *verb, const char *pat
     return send_request(remote, line, path);
 }
 
-enum outcome remote_put(struct remote *remote, const char *path, const void *data, size_t bytes,
-                        unsigned rights)
+enum outcome remote_put(struct remote *remote, const char *path, uint64_t bytes, unsigned rights)
 {
     char line[REMOTE_LINE_BYTES_MAX], more[16] = "";
     if (remote_is_system(remote->cluster)) {
         (void)snprintf(more, sizeof more, " %u", rights & 0777);
     }
-    (void)snprintf(line, sizeof line, "put %zu %zu%s\n", strlen(path), bytes, more);
-    TRY(send_request(remote, line, path));
-    return remote_send(remote, data, bytes);
+    (void)snprintf(line, sizeof line, "put %zu %" PRIu64 "%s\n", strlen(path), bytes, more);
+    return send_request(remote, line, path);
 }
 
 static enum status status_named(const char *name)

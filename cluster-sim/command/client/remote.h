@@ -39,9 +39,9 @@ void remote_close(struct remote *remote);
 
 /* Send the request `verb` for `path`. */
 MUST_CHECK enum outcome remote_ask(struct remote *remote, const char *verb, const char *path);
-/* Send a `put` request. `rights`: the permissions of a new file in a Linux world. */
-MUST_CHECK enum outcome remote_put(struct remote *remote, const char *path, const void *data,
-                                   size_t bytes, unsigned rights);
+/* Begin a `put`; its `bytes` must follow. `rights`: those of a new file in a Linux world. */
+MUST_CHECK enum outcome remote_put(struct remote *remote, const char *path, uint64_t bytes,
+                                   unsigned rights);
 
 /* Read the next line of a reply into *item. The last line sets *over and *status instead. */
 MUST_CHECK enum outcome remote_take(struct remote *remote, struct remote_item *item, bool *over,

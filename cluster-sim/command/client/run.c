@@ -69,7 +69,7 @@ struct program {
 static uint64_t mark_of(const struct program *program)
 {
     struct run_extent extent = {.filter = program->sources_only ? run_is_source : run_comes_along};
-    run_measure(&extent, program->directory, 1);
+    run_measure(&extent, program->directory);
     return extent.mark;
 }
 
@@ -263,7 +263,7 @@ static bool may_deploy(const struct program *program)
     if (!has_system(program) || program->is_linux || program->alone) {
         return false;
     }
-    run_measure(&extent, program->directory, 1);
+    run_measure(&extent, program->directory);
     return !extent.seeks_application || run_may_be_application(program->file);
 }
 
@@ -434,7 +434,7 @@ static enum outcome find_program(struct program *program, const char *path)
 static void choose_extent(struct program *program)
 {
     struct run_extent extent = {.filter = run_comes_along};
-    run_measure(&extent, program->directory, 1);
+    run_measure(&extent, program->directory);
     program->sources_only = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
     if (program->sources_only) {
         progress("the directory of %s has more than %d files or %d MiB: only its Python files and "

@@ -1,14 +1,13 @@
 #include "cluster-sim/command/client/run_directory.h"
 
-#include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/state/cluster.h"
+#include "objects/programs/file_stream/walk.h"
 
 /* Disks and keys of a cluster are no part of a program that stands beside them. */
 bool run_comes_along(const char *path, const char *name, bool directory)
@@ -55,38 +54,33 @@ uint64_t run_mix(uint64_t mark, uint64_t value)
     return (mark ^ value) * 0x100000001b3; /* FNV-1a */
 }
 
-void run_measure(struct run_extent *extent, const char *path, unsigned depth)
+static enum walk_step measure(void *context, struct walk_entry *entry)
 {
-    DIR *directory = depth > RUN_DEPTH_MAX ? NULL : opendir(path);
-    const struct dirent *entry;
-    while (directory != NULL && extent->files <= RUN_FILES_MAX &&
-           (entry = readdir(directory)) != NULL) {
-        char inside[PATH_MAX];
-        struct stat facts = {0};
-        if (snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= (int)sizeof inside ||
-            stat(inside, &facts) != 0 ||
-            !extent->filter(inside, entry->d_name, S_ISDIR(facts.st_mode))) {
-            continue;
-        }
-        if (S_ISDIR(facts.st_mode)) {
-            run_measure(extent, inside, depth + 1);
-            continue;
-        }
-        if (extent->seeks_application && S_ISREG(facts.st_mode) &&
-            run_is_source(inside, entry->d_name, false)) {
-            extent->seeks_application = !run_may_be_application(inside);
-        }
-        uint64_t own = 0xcbf29ce484222325;
-        for (const char *at = inside; *at != 0; at++) {
-            own = run_mix(own, (unsigned char)*at);
-        }
-        own = run_mix(own, (uint64_t)facts.st_mtim.tv_sec);
-        own = run_mix(own, (uint64_t)facts.st_mtim.tv_nsec);
-        extent->mark += run_mix(own, (uint64_t)facts.st_size); /* in whatever order they are read */
-        extent->files++;
-        extent->bytes += (uint64_t)facts.st_size;
+    struct run_extent *extent = context;
+    const struct stat *facts = &entry->facts;
+    if (entry->error != 0 ||
+        (entry->depth > 0 && !extent->filter(entry->path, entry->name, S_ISDIR(facts->st_mode)))) {
+        return WALK_SKIP;
     }
-    if (directory != NULL) {
-        closedir(directory);
+    if (S_ISDIR(facts->st_mode)) {
+        return entry->depth < RUN_DEPTH_MAX ? WALK_CONTINUE : WALK_SKIP;
     }
+    if (extent->seeks_application && !entry->is_special &&
+        run_is_source(entry->path, entry->name, false)) {
+        extent->seeks_application = !run_may_be_application(entry->path);
+    }
+    uint64_t own = 0xcbf29ce484222325;
+    for (const char *at = entry->path; *at != 0; at++) {
+        own = run_mix(own, (unsigned char)*at);
+    }
+    own = run_mix(own, (uint64_t)facts->st_mtim.tv_sec);
+    own = run_mix(own, (uint64_t)facts->st_mtim.tv_nsec);
+    extent->mark += run_mix(own, (uint64_t)facts->st_size); /* in whatever order they are read */
+    extent->bytes += (uint64_t)facts->st_size;
+    return ++extent->files <= RUN_FILES_MAX ? WALK_CONTINUE : WALK_STOP;
+}
+
+void run_measure(struct run_extent *extent, const char *path)
+{
+    walk_tree(&(struct walk){.visit = measure, .context = extent, .follows_links = true}, path);
 }

@@ -29,8 +29,8 @@ struct run_extent {
 /* Whether the file may use `eidolon.application` or `eidolon.update`. */
 bool run_may_be_application(const char *path);
 
-/* Add the directory `path`, at nesting level `depth`. Stops soon after RUN_FILES_MAX. */
-void run_measure(struct run_extent *extent, const char *path, unsigned depth);
+/* Add the directory `path`. Stops after RUN_FILES_MAX. */
+void run_measure(struct run_extent *extent, const char *path);
 
 /* Mix `value` into the hash `mark`, which may start with any seed. */
 uint64_t run_mix(uint64_t mark, uint64_t value);

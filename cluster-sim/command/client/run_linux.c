@@ -24,13 +24,13 @@ enum outcome run_linux_bring(const struct run_linux *program)
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be copied into the world: %s",
                             program->file, strerror(ENAMETOOLONG));
     }
-    run_measure(&extent, program->directory, 1);
+    run_measure(&extent, program->directory);
     struct tar_writer tar = tar_begin(tmpfile());
     if (extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX) {
         progress("the directory of %s has more than %d files or %d MiB: only that file comes along",
                  program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
     } else {
-        tar_add_tree(&tar, program->directory, place, run_comes_along, 1);
+        tar_add_tree(&tar, program->directory, place, run_comes_along);
     }
     tar_add_program(&tar, program->file, name);
     return tar_send(&tar, program->cluster, "run", program->file);

@@ -2,7 +2,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/system.h"
 #include "include/check.h"
+#include "objects/programs/file_stream/walk.h"
 
 static char buffer[65536];
 
@@ -74,33 +74,35 @@ static void add_file(struct tar_writer *tar, const char *path, const char *name,
     }
 }
 
-void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
-                  transfer_filter *filter, unsigned depth)
+struct tree {
+    struct tar_writer *tar;
+    const char *name;
+    transfer_filter *filter;
+};
+
+static enum walk_step add_to_tree(void *context, struct walk_entry *entry)
 {
-    struct stat facts;
-    const struct dirent *entry;
-    if (stat(path, &facts) != 0 || depth > RUN_DEPTH_MAX) {
-        return; /* a link to nothing, or in a circle */
+    const struct tree *tree = context;
+    const bool is_directory = S_ISDIR(entry->facts.st_mode);
+    char name[PATH_MAX];
+    if (entry->error != 0 || entry->is_special || entry->depth >= RUN_DEPTH_MAX ||
+        (entry->depth > 0 && !tree->filter(entry->path, entry->name, is_directory)) ||
+        snprintf(name, sizeof name, "%s/%s", tree->name, entry->below) >= PATH_MAX) {
+        return WALK_SKIP;
     }
-    if (S_ISREG(facts.st_mode)) {
-        add_file(tar, path, name, 0);
-    } else if (S_ISDIR(facts.st_mode)) {
-        add_header(tar, name, &facts);
+    if (is_directory) {
+        add_header(tree->tar, name, &entry->facts);
+    } else {
+        add_file(tree->tar, entry->path, name, 0);
     }
-    DIR *directory = S_ISDIR(facts.st_mode) ? opendir(path) : NULL;
-    while (directory != NULL && tar->error == 0 && (entry = readdir(directory)) != NULL) {
-        char inside[PATH_MAX], inside_name[PATH_MAX];
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
-            snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name) >= PATH_MAX ||
-            snprintf(inside_name, sizeof inside_name, "%s/%s", name, entry->d_name) >= PATH_MAX ||
-            stat(inside, &facts) != 0 || !filter(inside, entry->d_name, S_ISDIR(facts.st_mode))) {
-            continue;
-        }
-        tar_add_tree(tar, inside, inside_name, filter, depth + 1);
-    }
-    if (directory != NULL) {
-        (void)closedir(directory);
-    }
+    return tree->tar->error == 0 ? WALK_CONTINUE : WALK_STOP;
+}
+
+void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
+                  transfer_filter *filter)
+{
+    struct tree tree = {tar, name, filter};
+    walk_tree(&(struct walk){.visit = add_to_tree, .context = &tree, .follows_links = true}, path);
 }
 
 void tar_add_program(struct tar_writer *tar, const char *path, const char *name)

@@ -21,7 +21,7 @@ struct tar_writer tar_begin(FILE *file);
 /* Add `path` as `name`; of a directory, all that `filter` accepts. Symbolic links are followed. A
  * file that cannot be opened is left out, with a notice. */
 void tar_add_tree(struct tar_writer *tar, const char *path, const char *name,
-                  transfer_filter *filter, unsigned depth);
+                  transfer_filter *filter);
 /* Add one file, and make it executable. */
 void tar_add_program(struct tar_writer *tar, const char *path, const char *name);
 /* Add a member with all of its `content`. */

@@ -1,45 +1,44 @@
-/* `put`: reads a directory's entries in turn, and pipelines the requests. */
+/* `put`: streams the files of a tree in turn, and pipelines the requests. */
 #include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/client/transfer.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "include/check.h"
+#include "objects/programs/file_stream/walk.h"
 
 static const struct command_option to_option = {
     "--to", "OBJECT",
     .help = "the path in the world; if it ends with /, the directory to copy into",
     .fallback = "/"};
 
-enum { DEPTH_MAX = 32 }; /* the deepest nesting of a path in the world */
+enum {
+    DEPTH_MAX = 32,        /* the deepest nesting of a path in the world */
+    PIECE_BYTES = 1 << 20, /* of a file, in memory; a longer pipe needs a temporary file */
+};
+
+#define CHANGED "it has changed while it was read; try again when nothing writes to it"
+
+static char piece[PIECE_BYTES];
 
 /* One `put` under way. */
 struct sending {
     struct remote *remote;
     transfer_filter *filter;
-    enum outcome outcome; /* FAILED: an error was already reported */
-    unsigned pending;     /* requests without an answer; the oldest stands at `first` */
+    const char *shown, *target; /* of the top */
+    enum outcome outcome;       /* FAILED: an error was already reported */
+    enum outcome connection;    /* not OK: it has failed, which ends the copy */
+    unsigned pending;           /* requests without an answer; the oldest stands at `first` */
     unsigned first;
     char *targets[REMOTE_PENDING_MAX];
-};
-
-/* A directory and its ancestors, to detect loops of symbolic links. */
-struct directory {
-    const struct directory *above;
-    dev_t device;
-    ino_t number;
-    unsigned depth;
 };
 
 /* --- Answers --- */
@@ -113,180 +112,217 @@ static enum outcome take_answers(struct sending *sending, unsigned left)
     return OUTCOME_OK;
 }
 
-/* `data` is NULL for a directory. */
-static enum outcome request(struct sending *sending, const char *target, const char *data,
-                            size_t bytes, unsigned rights)
+/* Call it before each request. */
+static enum outcome expect_answer(struct sending *sending, const char *target)
 {
     TRY(take_answers(sending, REMOTE_PENDING_MAX - 1));
     sending->targets[(sending->first + sending->pending) % REMOTE_PENDING_MAX] = strdup(target);
     sending->pending++;
-    return data == NULL ? remote_ask(sending->remote, "folder", target)
-                        : remote_put(sending->remote, target, data, bytes, rights);
+    return OUTCOME_OK;
+}
+
+/* The protocol cannot cancel a `put`, but a world discards one whose connection ends. */
+static enum outcome cancel_last_request(struct sending *sending)
+{
+    struct remote *remote = sending->remote;
+    TRY(take_answers(sending, 1));
+    free(sending->targets[sending->first]);
+    sending->pending = 0;
+    remote_close(remote);
+    const enum outcome outcome = remote_open(remote, remote->cluster, remote->what);
+    remote->over = outcome != OUTCOME_OK;
+    return outcome;
 }
 
 /* --- Files --- */
 
-static void report(struct sending *sending, const char *shown, const char *why)
+struct source {
+    FILE *file;
+    struct stat facts; /* when it was opened */
+    uint64_t bytes;    /* in all */
+    size_t got;        /* of those, in `piece` */
+    const char *wrong;
+};
+
+/* The time of a file of size 0 does not count: it may be one of /proc. */
+static void read_piece(struct source *source)
 {
-    sending->outcome = outcome_fail(OUTCOME_FAILED, "`%s` was not stored: %s", shown, why);
+    struct stat now;
+    const struct stat *then = &source->facts;
+    source->got = fread(piece, 1, sizeof piece, source->file);
+    if (ferror(source->file) || fstat(fileno(source->file), &now) != 0) {
+        source->wrong = strerror(errno);
+    } else if (S_ISREG(now.st_mode) && (now.st_size != then->st_size ||
+                                        (now.st_size > 0 && memcmp(&now.st_mtim, &then->st_mtim,
+                                                                   sizeof now.st_mtim) != 0))) {
+        source->wrong = CHANGED;
+    }
 }
 
-/* All that the descriptor gives, up to COMMAND_WORLD_MEMORY_MIB_MAX. Returns 0 or an errno value.
- */
-static int read_all(int descriptor, size_t expected, char **data, size_t *bytes)
+/* A request begins with the size, which a pipe or a file of /proc does not tell. So this replaces
+ * the source, whose first piece is read, by a temporary copy. */
+static void spool(struct source *source, uint64_t bytes_max)
 {
-    const size_t most = (size_t)COMMAND_WORLD_MEMORY_MIB_MAX << 20;
-    size_t room = expected + 1;
-    char *text = room > most ? NULL : malloc(room);
-    int error = room > most ? EFBIG : text == NULL ? ENOMEM : 0;
-    *bytes = 0;
-    while (error == 0) {
-        ssize_t got = read(descriptor, text + *bytes, room - *bytes);
-        if (got == 0) {
-            *data = text;
-            return 0;
+    static char why[128];
+    FILE *copy = tmpfile();
+    bool is_written = copy != NULL;
+    for (source->bytes = 0;
+         is_written && source->wrong == NULL && source->got > 0 && source->bytes <= bytes_max;) {
+        source->bytes += source->got;
+        is_written = fwrite(piece, 1, source->got, copy) == source->got;
+        if (is_written) {
+            read_piece(source);
         }
-        if (got < 0) {
-            error = errno == EINTR ? 0 : errno;
-            continue;
-        }
-        *bytes += (size_t)got;
-        if (*bytes == room) {
-            char *more = room * 2 > most ? NULL : realloc(text, room * 2);
-            error = more == NULL ? EFBIG : 0;
-            text = more == NULL ? text : more;
-            room *= 2;
-        }
     }
-    free(text);
-    return error;
+    if (!is_written || fseek(copy, 0, SEEK_SET) != 0 || fstat(fileno(copy), &source->facts) != 0) {
+        (void)snprintf(why, sizeof why, "a temporary copy cannot be written to /tmp: %s",
+                       strerror(errno));
+        source->wrong = why;
+    }
+    if (copy != NULL) {
+        (void)fclose(source->file);
+        source->file = copy;
+    }
+    if (source->wrong == NULL) {
+        read_piece(source);
+    }
 }
 
-static enum outcome send_file(struct sending *sending, const char *source, const char *shown,
-                              const char *target, const struct stat *facts)
+/* Read the first piece, and find the size. */
+static void begin_source(struct source *source, const struct cluster *cluster)
 {
-    char *data = NULL;
-    size_t bytes = 0;
-    int descriptor = open(source, O_RDONLY | O_CLOEXEC);
-    int error =
-        descriptor < 0 ? errno : read_all(descriptor, (size_t)facts->st_size, &data, &bytes);
-    if (descriptor >= 0) {
-        close(descriptor);
+    const unsigned world_mib = cluster->world_memory_mib;
+    const uint64_t bytes_max =
+        (uint64_t)(world_mib > COMMAND_WORLD_MEMORY_MIB_MAX ? world_mib
+                                                            : COMMAND_WORLD_MEMORY_MIB_MAX)
+        << 20;
+    read_piece(source);
+    source->bytes = source->got < sizeof piece ? source->got : (uint64_t)source->facts.st_size;
+    if (source->bytes < source->got) {
+        spool(source, bytes_max);
     }
-    if (error != 0) {
-        report(sending, shown,
-               error == EFBIG ? "it is larger than a world can be" : strerror(error));
-        return OUTCOME_OK;
+    if (source->bytes > bytes_max) {
+        source->wrong = "it is larger than this world";
     }
-    enum outcome outcome =
-        request(sending, target, data, bytes, S_ISREG(facts->st_mode) ? facts->st_mode : 0666);
-    free(data);
-    return outcome;
 }
 
-static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
-                              const char *target, const struct directory *above);
-
-/* `PATH/name`; NULL: no memory, or too long a name. */
-static char *join(const char *path, const char *name)
+/* The last piece is sent only if the file is still as it was opened. */
+static enum outcome send_source(struct sending *sending, struct source *source, const char *target,
+                                unsigned rights)
 {
-    char *joined = NULL;
-    return asprintf(&joined, "%s%s%s", path, *path == 0 || path[strlen(path) - 1] == '/' ? "" : "/",
-                    name) < 0
-               ? NULL
-               : joined;
-}
-
-static enum outcome send_entry(struct sending *sending, const char *source, const char *shown,
-                               const char *target, const char *name,
-                               const struct directory *directory)
-{
-    char encoded[3 * NAME_MAX + 1];
-    enum outcome outcome = OUTCOME_OK;
-    char *from = join(source, name), *seen = join(shown, name);
-    char *to = remote_name_there(sending->remote->cluster, name, encoded, sizeof encoded)
-                   ? join(target, encoded)
-                   : NULL;
-    if (from == NULL || seen == NULL || to == NULL || strlen(to) > REMOTE_NAME_BYTES_MAX) {
-        report(sending, seen == NULL ? shown : seen, "the path is too long");
-    } else {
-        outcome = send_item(sending, from, seen, to, directory);
-    }
-    free(from);
-    free(seen);
-    free(to);
-    return outcome;
-}
-
-static enum outcome send_directory(struct sending *sending, const char *source, const char *shown,
-                                   const char *target, const struct directory *directory)
-{
-    for (const struct directory *above = directory->above; above != NULL; above = above->above) {
-        if (above->device == directory->device && above->number == directory->number) {
-            report(sending, shown, "it is a link to a directory that it is in");
+    TRY(expect_answer(sending, target));
+    TRY(remote_put(sending->remote, target, source->bytes, rights));
+    for (uint64_t left = source->bytes; source->wrong == NULL;) {
+        TRY(remote_send(sending->remote, piece, source->got));
+        left -= source->got;
+        if (left == 0) {
             return OUTCOME_OK;
         }
-    }
-    struct dirent **entries = NULL;
-    int count = directory->depth > DEPTH_MAX ? -1 : scandir(source, &entries, NULL, alphasort);
-    if (count < 0) {
-        report(sending, shown,
-               directory->depth > DEPTH_MAX ? "more than 32 directories are nested"
-                                            : strerror(errno));
-        return OUTCOME_OK;
-    }
-    enum outcome outcome = *target == 0 ? OUTCOME_OK : request(sending, target, NULL, 0, 0);
-    for (int at = 0; at < count; at++) {
-        const char *name = entries[at]->d_name;
-        if (outcome == OUTCOME_OK && strcmp(name, ".") != 0 && strcmp(name, "..") != 0) {
-            outcome = send_entry(sending, source, shown, target, name, directory);
+        read_piece(source);
+        if (source->wrong == NULL && (source->got == 0 || source->got > left)) {
+            source->wrong = CHANGED;
         }
-        free(entries[at]);
     }
-    free(entries);
+    return cancel_last_request(sending);
+}
+
+static enum outcome send_file(struct sending *sending, const struct walk_entry *entry,
+                              const char *target, const char **wrong)
+{
+    enum outcome outcome = OUTCOME_OK;
+    struct source source = {.file = fopen(entry->path, "re")}; /* it waits for a pipe's writer */
+    if (source.file == NULL || fstat(fileno(source.file), &source.facts) != 0) {
+        source.wrong = strerror(errno);
+    } else {
+        begin_source(&source, sending->remote->cluster);
+    }
+    if (source.wrong == NULL) {
+        outcome =
+            send_source(sending, &source, target, entry->is_special ? 0666 : entry->facts.st_mode);
+    }
+    if (source.file != NULL) {
+        (void)fclose(source.file);
+    }
+    *wrong = source.wrong;
     return outcome;
 }
 
-static enum outcome send_item(struct sending *sending, const char *source, const char *shown,
-                              const char *target, const struct directory *above)
+/* --- Trees --- */
+
+static enum outcome send_directory(struct sending *sending, const char *target)
 {
-    struct stat facts = {0};
-    if (stat(source, &facts) != 0) {
-        bool link = errno == ENOENT && lstat(source, &facts) == 0;
-        report(sending, shown, link ? "it is a link to nothing" : strerror(errno));
-        return OUTCOME_OK;
+    TRY(expect_answer(sending, target));
+    return remote_ask(sending->remote, "folder", target);
+}
+
+static const char *separator(const char *path, const struct walk_entry *entry)
+{
+    return entry->depth == 0 || *path == 0 || path[strlen(path) - 1] == '/' ? "" : "/";
+}
+
+/* NULL: it can be sent, as `target`. */
+static const char *check_entry(const struct sending *sending, const struct walk_entry *entry,
+                               char target[REMOTE_NAME_BYTES_MAX + 1])
+{
+    const size_t bytes = (size_t)snprintf(target, REMOTE_NAME_BYTES_MAX + 1, "%s%s",
+                                          sending->target, separator(sending->target, entry));
+    const mode_t mode = entry->facts.st_mode;
+    if (bytes > REMOTE_NAME_BYTES_MAX ||
+        !remote_name_there(sending->remote->cluster, entry->below, target + bytes,
+                           REMOTE_NAME_BYTES_MAX + 1 - bytes)) {
+        return "the path is too long";
     }
-    bool is_directory = S_ISDIR(facts.st_mode);
-    const char *name = strrchr(source, '/');
-    if (above != NULL && sending->filter != NULL &&
-        !sending->filter(source, name == NULL ? source : name + 1, is_directory)) {
-        return OUTCOME_OK;
+    if (entry->error != 0) {
+        return entry->error == ENOENT && S_ISLNK(mode) ? "it is a link to nothing"
+                                                       : strerror(entry->error);
     }
-    if (is_directory) {
-        struct directory directory = {above, facts.st_dev, facts.st_ino,
-                                      above == NULL ? 1 : above->depth + 1};
-        return send_directory(sending, source, shown, target, &directory);
+    if (S_ISDIR(mode)) {
+        return entry->is_loop              ? "it is a link to a directory that it is in"
+               : entry->depth >= DEPTH_MAX ? "more than 32 directories are nested"
+                                           : NULL;
     }
     /* A pipe is read only when it was named itself, as in `put DIR <(command)`. */
-    if (!S_ISREG(facts.st_mode) && !(S_ISFIFO(facts.st_mode) && above == NULL)) {
-        report(sending, shown, "it is neither a file nor a directory");
-        return OUTCOME_OK;
+    if (entry->is_special && !(S_ISFIFO(mode) && entry->depth == 0)) {
+        return "it is neither a file nor a directory";
     }
-    if (*target == 0) {
-        report(sending, shown, "`root` itself is a directory; name the file with --to");
-        return OUTCOME_OK;
+    return *target == 0 ? "`root` itself is a directory; name the file with --to" : NULL;
+}
+
+static enum walk_step send_entry(void *context, struct walk_entry *entry)
+{
+    struct sending *sending = context;
+    char target[REMOTE_NAME_BYTES_MAX + 1];
+    const bool is_directory = S_ISDIR(entry->facts.st_mode);
+    if (entry->error == 0 && entry->depth > 0 && sending->filter != NULL &&
+        !sending->filter(entry->path, entry->name, is_directory)) {
+        return WALK_SKIP;
     }
-    return send_file(sending, source, shown, target, &facts);
+    const char *wrong = check_entry(sending, entry, target);
+    if (wrong == NULL && !is_directory) {
+        sending->connection = send_file(sending, entry, target, &wrong);
+    } else if (wrong == NULL && !walk_open(entry)) {
+        wrong = strerror(entry->error);
+    } else if (wrong == NULL && *target != 0) {
+        sending->connection = send_directory(sending, target);
+    }
+    if (wrong != NULL) {
+        sending->outcome =
+            outcome_fail(OUTCOME_FAILED, "`%s%s%s` was not stored: %s", sending->shown,
+                         separator(sending->shown, entry), entry->below, wrong);
+    }
+    return sending->connection != OUTCOME_OK ? WALK_STOP
+           : wrong != NULL                   ? WALK_SKIP
+                                             : WALK_CONTINUE;
 }
 
 enum outcome transfer_send(struct remote *remote, const char *source, const char *shown,
                            const char *target, transfer_filter *filter)
 {
-    struct sending sending = {.remote = remote, .filter = filter};
-    enum outcome outcome = send_item(&sending, source, shown, target, NULL);
-    if (outcome == OUTCOME_OK) {
-        outcome = take_answers(&sending, 0);
-    }
+    struct sending sending = {.remote = remote, .filter = filter, .shown = shown, .target = target};
+    const struct walk walk = {
+        .visit = send_entry, .context = &sending, .follows_links = true, .is_sorted = true};
+    const enum outcome outcome =
+        walk_tree(&walk, source) ? take_answers(&sending, 0) : sending.connection;
     for (; sending.pending > 0; sending.pending--) {
         free(sending.targets[(sending.first + sending.pending - 1) % REMOTE_PENDING_MAX]);
     }

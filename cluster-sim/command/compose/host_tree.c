@@ -1,8 +1,6 @@
 #include "cluster-sim/command/compose/host_tree.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <ftw.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +11,9 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "include/container_edits.h"
 #include "include/container_store.h"
+#include "objects/programs/file_stream/walk.h"
 
-/* nftw(3) passes no context. */
-static struct walk {
-    size_t root_bytes;
+struct tree {
     const char *name;
     uint8_t *hash; /* one of these three is set */
     json_t *states;
@@ -25,7 +22,7 @@ static struct walk {
     bool is_shallow;
     uint64_t files, bytes;
     const char *wrong;
-} walk;
+};
 
 bool host_path_is_within(const char *path, const char *top)
 {
@@ -56,8 +53,8 @@ const char *host_path_resolve(const char *path, bool may_miss, char real[PATH_MA
                : NULL;
 }
 
-static const char *survey_entry(const char *name, const struct stat *facts, const char *link,
-                                int file)
+static const char *survey_entry(struct tree *tree, const char *name, const struct stat *facts,
+                                const char *link, int file)
 {
     static uint8_t piece[ROOTFS_PIECE_BYTES];
     unsigned long long sum = container_checksum(CONTAINER_CHECKSUM_START, link, strlen(link));
@@ -69,7 +66,7 @@ static const char *survey_entry(const char *name, const struct stat *facts, cons
         sum = container_checksum(sum, piece, (size_t)got);
         done += got;
     }
-    json_object_set_new_nocheck(walk.states, name,
+    json_object_set_new_nocheck(tree->states, name,
                                 json_sprintf(CONTAINER_FILE_STATE, facts->st_mode, facts->st_uid,
                                              facts->st_gid, S_ISDIR(facts->st_mode) ? 0 : sum));
     return NULL;
@@ -92,14 +89,14 @@ static const char *hash_one(const char *name, const struct stat *facts, const ch
 }
 
 /* The order of a directory's entries does not count. */
-static const char *hash_entry(const char *name, const struct stat *facts, const char *link,
-                              int file)
+static const char *hash_entry(struct tree *tree, const char *name, const struct stat *facts,
+                              const char *link, int file)
 {
     uint8_t hash[COMPOSE_KEY_BYTES];
     const char *wrong = hash_one(name, facts, link, file, hash);
-    sodium_add(walk.hash, hash, sizeof hash);
-    if (walk.each != NULL) {
-        memcpy(walk.each->hashes[walk.each->count++], hash, sizeof hash);
+    sodium_add(tree->hash, hash, sizeof hash);
+    if (tree->each != NULL) {
+        memcpy(tree->each->hashes[tree->each->count++], hash, sizeof hash);
     }
     return wrong;
 }
@@ -109,56 +106,47 @@ static int compare_hashes(const void *one, const void *other)
     return memcmp(one, other, COMPOSE_KEY_BYTES);
 }
 
-static const char *pack_entry(const char *name, const struct stat *facts, const char *link,
-                              struct stretch content)
+static const char *pack_entry(struct tree *tree, const char *name, const struct stat *facts,
+                              const char *link, struct stretch content)
 {
     uint8_t hash[COMPOSE_KEY_BYTES];
     char same[PATH_MAX];
-    const char *below = name + strlen(walk.name);
-    const struct host_files *known = walk.each;
+    const char *below = name + strlen(tree->name);
+    const struct host_files *known = tree->each;
     if (known != NULL && content.bytes > 0 &&
         hash_one(below, facts, link, content.file, hash) == NULL &&
         bsearch(hash, known->hashes, known->count, sizeof hash, compare_hashes) != NULL &&
         snprintf(same, sizeof same, CONTAINER_STORE "/%s%s", known->source, below) < PATH_MAX) {
-        return upload_add(walk.upload, name, facts, same, (struct stretch){.file = -1});
+        return upload_add(tree->upload, name, facts, same, (struct stretch){.file = -1});
     }
-    return upload_add(walk.upload, name, facts, *link == 0 ? NULL : link, content);
+    return upload_add(tree->upload, name, facts, *link == 0 ? NULL : link, content);
 }
 
-static bool is_too_large(void)
+static bool is_too_large(const struct tree *tree)
 {
-    return walk.files > ROOTFS_FILES_MAX || walk.bytes >> 20 >= ROOTFS_UNPACKED_MIB_MAX;
+    return tree->files > ROOTFS_FILES_MAX || tree->bytes >> 20 >= ROOTFS_UNPACKED_MIB_MAX;
 }
 
-static const char *take_entry(const char *path, const struct stat *facts)
+static const char *take_entry(struct tree *tree, const struct walk_entry *entry)
 {
-    char link[PATH_MAX] = "", name[2 * PATH_MAX];
-    struct stretch content = {.file = -1,
-                              .bytes = S_ISREG(facts->st_mode) ? (uint64_t)facts->st_size : 0};
-    walk.bytes += content.bytes;
-    walk.files++;
-    if (is_too_large()) {
+    char name[2 * PATH_MAX];
+    const struct stat *facts = &entry->facts;
+    const struct stretch content = {.file = S_ISREG(facts->st_mode) ? entry->file : -1,
+                                    .bytes =
+                                        S_ISREG(facts->st_mode) ? (uint64_t)facts->st_size : 0};
+    tree->bytes += content.bytes;
+    tree->files++;
+    if (is_too_large(tree)) {
         return fault("a mount may bring %d files and %d MiB; use `compose DIR volume import`",
                      ROOTFS_FILES_MAX, ROOTFS_UNPACKED_MIB_MAX);
     }
-    if (S_ISREG(facts->st_mode)) {
-        content.file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    (void)snprintf(name, sizeof name, "%s%s%s", tree->name, entry->depth == 0 ? "" : "/",
+                   entry->below);
+    if (tree->upload != NULL) {
+        return pack_entry(tree, name, facts, entry->link, content);
     }
-    if (S_ISLNK(facts->st_mode) ? readlink(path, link, sizeof link - 1) < 0
-                                : S_ISREG(facts->st_mode) && content.file < 0) {
-        return strerror(errno);
-    }
-    (void)snprintf(name, sizeof name, "%s%s", walk.name, path + walk.root_bytes);
-    const char *wrong;
-    if (walk.upload != NULL) {
-        wrong = pack_entry(name, facts, link, content);
-    } else {
-        wrong = (walk.hash != NULL ? hash_entry : survey_entry)(name, facts, link, content.file);
-    }
-    if (content.file >= 0) {
-        close(content.file);
-    }
-    return wrong;
+    return (tree->hash != NULL ? hash_entry : survey_entry)(tree, name, facts, entry->link,
+                                                            content.file);
 }
 
 static bool has(const char *directory, const char *name)
@@ -168,40 +156,39 @@ static bool has(const char *directory, const char *name)
            access(path, F_OK) == 0;
 }
 
-static const char *why_left_out(const char *path, mode_t mode)
+static const char *why_left_out(const struct walk_entry *entry)
 {
-    if (S_ISDIR(mode)) {
-        return has(path, "cluster") && cluster_is_directory(path) ? "it is a cluster's directory"
-                                                                  : NULL;
+    if (S_ISDIR(entry->facts.st_mode) && has(entry->path, "cluster") &&
+        cluster_is_directory(entry->path)) {
+        return "it is a cluster's directory";
     }
-    return S_ISREG(mode) || S_ISLNK(mode) ? NULL : "it is a socket, a pipe or a device";
+    return entry->is_special ? "it is a socket, a pipe or a device" : NULL;
 }
 
-static int visit(const char *path, const struct stat *facts, int kind, struct FTW *place)
+static enum walk_step visit(void *context, struct walk_entry *entry)
 {
-    const bool is_readable = kind != FTW_DNR && kind != FTW_NS;
-    const char *wrong = is_readable ? why_left_out(path, facts->st_mode) : strerror(EACCES);
-    if (is_readable && wrong != NULL && place->level > 0) {
-        if (walk.upload != NULL) {
-            progress("%s", fault("%.300s is not copied: %s", path, wrong));
+    struct tree *tree = context;
+    const bool is_readable =
+        entry->error == 0 && (entry->is_special || *entry->link != 0 || walk_open(entry));
+    const char *wrong = is_readable ? why_left_out(entry) : strerror(entry->error);
+    if (is_readable && wrong != NULL && entry->depth > 0) {
+        if (tree->upload != NULL) {
+            progress("%s", fault("%.300s is not copied: %s", entry->path, wrong));
         }
-        return FTW_SKIP_SUBTREE;
+        return WALK_SKIP;
     }
-    wrong = wrong != NULL ? wrong : take_entry(path, facts);
-    if (wrong != NULL && walk.wrong == NULL) {
-        walk.wrong = fault("cannot copy %.300s: %s", path, wrong);
+    wrong = wrong != NULL ? wrong : take_entry(tree, entry);
+    if (wrong != NULL && tree->wrong == NULL) {
+        tree->wrong = fault("cannot copy %.300s: %s", entry->path, wrong);
     }
-    const bool continues = wrong == NULL || (walk.states != NULL && !is_too_large());
-    return continues && !walk.is_shallow ? FTW_CONTINUE : FTW_STOP;
+    const bool continues = wrong == NULL || (tree->states != NULL && !is_too_large(tree));
+    return continues && !tree->is_shallow ? WALK_CONTINUE : WALK_STOP;
 }
 
-static const char *walk_through(const char *path, struct walk how)
+static const char *walk_through(const char *path, struct tree tree)
 {
-    walk = how;
-    walk.root_bytes = strlen(path);
-    return nftw(path, visit, COMPOSE_WALK_DESCRIPTORS, FTW_PHYS | FTW_ACTIONRETVAL) < 0
-               ? fault("cannot copy %.300s: %s", path, strerror(errno))
-               : walk.wrong;
+    walk_tree(&(struct walk){.visit = visit, .context = &tree}, path);
+    return tree.wrong;
 }
 
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES])
@@ -213,7 +200,7 @@ const char *host_tree_hash_each(const char *path, uint8_t hash[COMPOSE_KEY_BYTES
                                 struct host_files *files)
 {
     memset(hash, 0, COMPOSE_KEY_BYTES);
-    return walk_through(path, (struct walk){.hash = hash, .each = files, .name = ""});
+    return walk_through(path, (struct tree){.hash = hash, .each = files, .name = ""});
 }
 
 const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMPOSE_KEY_BYTES])
@@ -223,22 +210,22 @@ const char *host_file_hash(int file, const struct stat *facts, uint8_t hash[COMP
 
 const char *host_tree_pack(const char *path, const char *name, struct upload *upload)
 {
-    return walk_through(path, (struct walk){.name = name, .upload = upload});
+    return walk_through(path, (struct tree){.name = name, .upload = upload});
 }
 
 const char *host_tree_pack_changes(const char *path, const char *name, struct host_files *known,
                                    struct upload *upload)
 {
     qsort(known->hashes, known->count, COMPOSE_KEY_BYTES, compare_hashes);
-    return walk_through(path, (struct walk){.name = name, .upload = upload, .each = known});
+    return walk_through(path, (struct tree){.name = name, .upload = upload, .each = known});
 }
 
 const char *host_tree_pack_one(const char *path, const char *name, struct upload *upload)
 {
-    return walk_through(path, (struct walk){.name = name, .upload = upload, .is_shallow = true});
+    return walk_through(path, (struct tree){.name = name, .upload = upload, .is_shallow = true});
 }
 
 const char *host_tree_survey(const char *path, json_t *states)
 {
-    return walk_through(path, (struct walk){.name = "", .states = states});
+    return walk_through(path, (struct tree){.name = "", .states = states});
 }

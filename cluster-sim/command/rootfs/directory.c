@@ -1,7 +1,7 @@
 #include "cluster-sim/command/rootfs/directory.h"
 
 #include <archive_entry.h>
-#include <fcntl.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "include/check.h"
+#include "objects/programs/file_stream/walk.h"
 
 static bool has(const char *directory, const char *name)
 {
@@ -30,68 +31,61 @@ bool directory_may_be_system(const char *path)
     return has(path, "oci-layout") || has(path, "manifest.json");
 }
 
-static void give_to_root(struct archive_entry *entry)
+struct writing {
+    struct archive *disk, *tar; /* the first one only reads attributes */
+    struct archive_entry_linkresolver *links;
+    const struct stretch *to;
+    const char *wrong;
+};
+
+static const char *unreadable(const struct walk_entry *entry, int error)
 {
-    if (geteuid() != 0 && archive_entry_uid(entry) == geteuid()) {
-        archive_entry_set_uid(entry, 0);
-    }
-    if (geteuid() != 0 && archive_entry_gid(entry) == getegid()) {
-        archive_entry_set_gid(entry, 0);
-    }
+    return error == ENAMETOOLONG
+               ? fault("a path in it has more than %d levels, or is longer than Linux takes",
+                       WALK_DEPTH_MAX)
+               : fault("./%s in it cannot be read: %s; what only root may read needs sudo",
+                       entry->below, strerror(error));
 }
 
-static const char *unreadable(struct archive *disk, const char *name)
-{
-    return fault("%s in it cannot be read: %s; what only root may read needs sudo", name,
-                 strerror(archive_errno(disk)));
-}
-
-static const char *write_member(struct archive *disk, struct archive_entry *entry,
-                                struct archive *tar)
+static const char *write_member(struct writing *writing, struct walk_entry *entry,
+                                struct archive_entry *member)
 {
     static char piece[ROOTFS_PIECE_BYTES];
-    la_ssize_t got = 0;
-    if (archive_write_header(tar, entry) < ARCHIVE_WARN) {
-        return fault_of_archive(tar);
+    const uint64_t bytes = S_ISREG(entry->facts.st_mode) ? (uint64_t)archive_entry_size(member) : 0;
+    const char *wrong = scratch_admit(writing->to, bytes);
+    if (wrong != NULL || (bytes > 0 && !walk_open(entry))) {
+        return wrong != NULL ? wrong : unreadable(entry, entry->error);
     }
-    while (archive_entry_filetype(entry) == AE_IFREG && archive_entry_size(entry) > 0 &&
-           (got = archive_read_data(disk, piece, sizeof piece)) > 0) {
-        if (archive_write_data(tar, piece, (size_t)got) < 0) {
-            return fault_of_archive(tar);
+    la_ssize_t taken = archive_write_header(writing->tar, member) < ARCHIVE_WARN ? -1 : bytes > 0;
+    while (taken > 0) { /* the library cuts or pads a file whose size has changed */
+        const ssize_t got = read(entry->file, piece, sizeof piece);
+        if (got < 0) {
+            return unreadable(entry, errno);
         }
+        taken = archive_write_data(writing->tar, piece, (size_t)got);
     }
-    return got < 0 ? unreadable(disk, archive_entry_pathname(entry)) : NULL;
+    return taken < 0 ? fault_of_archive(writing->tar) : NULL;
 }
 
-static const char *write_members(struct archive *disk, size_t root_bytes, struct archive *tar,
-                                 const struct stretch *to)
+static enum walk_step visit(void *context, struct walk_entry *entry)
 {
-    char name[PATH_MAX] = "something";
-    const char *wrong = NULL;
-    struct archive_entry *entry, *spare;
-    struct archive_entry_linkresolver *links = archive_entry_linkresolver_new();
-    CHECK(links != NULL);
-    archive_entry_linkresolver_set_strategy(links, archive_format(tar));
-    for (int result;
-         wrong == NULL && (result = archive_read_next_header(disk, &entry)) != ARCHIVE_EOF;) {
-        if (result < ARCHIVE_WARN) {
-            wrong = unreadable(disk, name);
-            break;
-        }
-        (void)archive_read_disk_descend(disk);
-        if (snprintf(name, sizeof name, ".%s", archive_entry_pathname(entry) + root_bytes) >=
-            PATH_MAX) {
-            wrong = fault("a name in it is longer than Linux takes");
-        } else if (archive_entry_filetype(entry) != AE_IFSOCK) {
-            archive_entry_copy_pathname(entry, name);
-            give_to_root(entry);
-            archive_entry_linkify(links, &entry, &spare);
-            wrong = scratch_admit(to, (uint64_t)archive_entry_size(entry));
-            wrong = wrong == NULL ? write_member(disk, entry, tar) : wrong;
-        }
+    struct writing *writing = context;
+    char name[PATH_MAX];
+    if (entry->error != 0 || snprintf(name, sizeof name, "./%s", entry->below) >= PATH_MAX) {
+        writing->wrong = unreadable(entry, entry->error != 0 ? entry->error : ENAMETOOLONG);
+    } else if (!entry->is_special) {
+        struct archive_entry *member = archive_entry_new(), *spare;
+        CHECK(member != NULL);
+        archive_entry_copy_pathname(member, name);
+        archive_entry_copy_sourcepath(member, entry->path);
+        const int result =
+            archive_read_disk_entry_from_file(writing->disk, member, -1, &entry->facts);
+        archive_entry_linkify(writing->links, &member, &spare);
+        writing->wrong = result < ARCHIVE_WARN ? unreadable(entry, archive_errno(writing->disk))
+                                               : write_member(writing, entry, member);
+        archive_entry_free(member);
     }
-    archive_entry_linkresolver_free(links);
-    return wrong;
+    return writing->wrong == NULL ? WALK_CONTINUE : WALK_STOP;
 }
 
 const char *directory_write(const char *path, struct stretch *to)
@@ -100,20 +94,21 @@ const char *directory_write(const char *path, struct stretch *to)
     if (snprintf(root, sizeof root, "%s/.", path) >= PATH_MAX) { /* it may be a link itself */
         return fault("its name is too long");
     }
-    int here = open(".", O_PATH | O_CLOEXEC);
-    struct archive *disk = archive_read_disk_new(), *tar = scratch_write_tar(to);
-    CHECK(disk != NULL);
-    archive_read_disk_set_symlink_physical(disk);
-    archive_read_disk_set_behavior(disk, ARCHIVE_READDISK_NO_TRAVERSE_MOUNTS |
-                                             ARCHIVE_READDISK_NO_ACL | ARCHIVE_READDISK_NO_FFLAGS |
-                                             ARCHIVE_READDISK_NO_SPARSE);
-    const char *wrong = archive_read_disk_open(disk, root) == ARCHIVE_OK
-                            ? write_members(disk, strlen(root), tar, to)
-                            : fault_of_archive(disk);
-    archive_read_free(disk);
-    if (here >= 0) { /* the library may have left it */
-        (void)!fchdir(here);
-        close(here);
-    }
-    return scratch_end_tar(tar, wrong);
+    struct writing writing = {archive_read_disk_new(), scratch_write_tar(to),
+                              archive_entry_linkresolver_new(), to, NULL};
+    CHECK(writing.disk != NULL);
+    CHECK(writing.links != NULL);
+    archive_entry_linkresolver_set_strategy(writing.links, archive_format(writing.tar));
+    archive_read_disk_set_behavior(writing.disk, ARCHIVE_READDISK_NO_ACL |
+                                                     ARCHIVE_READDISK_NO_FFLAGS |
+                                                     ARCHIVE_READDISK_NO_SPARSE);
+    const struct walk walk = {.visit = visit,
+                              .context = &writing,
+                              .copies_devices = true,
+                              .gives_to_root = true,
+                              .stays_on_mount = true};
+    walk_tree(&walk, root);
+    archive_entry_linkresolver_free(writing.links);
+    archive_read_free(writing.disk);
+    return scratch_end_tar(writing.tar, writing.wrong);
 }

@@ -1,8 +1,6 @@
 #include "objects/programs/file_stream/pack.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +10,7 @@
 #include <unistd.h>
 
 #include "objects/programs/file_stream/paths.h"
+#include "objects/programs/file_stream/walk.h"
 
 enum { PROC_MAGIC = 0x9fa0, SYSFS_MAGIC = 0x62656572 };
 
@@ -19,7 +18,6 @@ struct pack {
     struct stream *stream;
     const struct pack_source *source;
     void *first_names; /* tsearch(3) */
-    unsigned depth;
 };
 
 /* Of a file with hard links. The time tells it from a later file with the same inode number. */
@@ -28,19 +26,16 @@ struct first_name {
     char path[];
 };
 
-static bool fail(struct pack *pack)
+static bool fail_with(struct pack *pack, int error)
 {
     const char *path = pack->stream->entry.path;
     return stream_fail(pack->stream, "cannot read %.300s%s%.300s: %s", pack->source->path,
-                       *path == 0 ? "" : "/", path, strerror(errno));
+                       *path == 0 ? "" : "/", path, strerror(error));
 }
 
-static bool leave_out(struct pack *pack, const char *notice)
+static bool fail(struct pack *pack)
 {
-    if (pack->depth == 0)
-        return stream_fail(pack->stream, "%.300s %s", pack->source->path, notice);
-    stream_notice(pack->stream, notice);
-    return true;
+    return fail_with(pack, errno);
 }
 
 static int compare_files(const void *one, const void *other)
@@ -112,53 +107,6 @@ static bool pack_regular(struct pack *pack, int file, const struct stat *facts)
     return true;
 }
 
-static bool pack_entry(struct pack *pack, int parent, const char *name);
-
-/* The recursion ends at STREAM_DEPTH_MAX. */
-static bool pack_child(struct pack *pack, int parent, const char *name)
-{
-    char *path = pack->stream->entry.path;
-    const size_t bytes = strlen(path);
-    if (bytes + 1 + strlen(name) >= PATH_MAX || pack->depth == STREAM_DEPTH_MAX)
-        return stream_fail(pack->stream, "a path has more than %d levels or %d bytes: %.300s...",
-                           STREAM_DEPTH_MAX, PATH_MAX - 1, path);
-    strcpy(stpcpy(path + bytes, bytes == 0 ? "" : "/"), name);
-    pack->depth++;
-    const bool is_done = pack_entry(pack, parent, name);
-    pack->depth--;
-    path[bytes] = 0;
-    return is_done;
-}
-
-static bool pack_directory(struct pack *pack, DIR *directory)
-{
-    const int file = dirfd(directory);
-    const char *notice = pack->source->filter == NULL ? NULL : pack->source->filter(file);
-    if (notice != NULL)
-        return leave_out(pack, notice);
-    if (!add_xattrs(pack, file) || !stream_write_entry(pack->stream))
-        return false;
-    for (;;) {
-        errno = 0;
-        const struct dirent *child = readdir(directory);
-        if (child == NULL)
-            return errno == 0 || fail(pack);
-        if (!paths_names_directory(child->d_name) && !pack_child(pack, file, child->d_name))
-            return false;
-    }
-}
-
-static void describe(struct stream_entry *entry, const struct stat *facts)
-{
-    entry->header = (struct stream_header){.mode = facts->st_mode,
-                                           .uid = facts->st_uid,
-                                           .gid = facts->st_gid,
-                                           .mtime_s = facts->st_mtim.tv_sec,
-                                           .mtime_ns = (uint32_t)facts->st_mtim.tv_nsec,
-                                           .device = facts->st_rdev};
-    *entry->link = 0;
-}
-
 static bool is_generated(int file)
 {
     struct statfs system;
@@ -166,52 +114,58 @@ static bool is_generated(int file)
            (system.f_type == PROC_MAGIC || system.f_type == SYSFS_MAGIC);
 }
 
-/* Closes the file, which may have been replaced since its name was looked at. */
-static bool pack_open_file(struct pack *pack, int file)
+/* NULL: it is copied. */
+static const char *why_left_out(const struct pack *pack, const struct walk_entry *entry)
 {
-    struct stat facts = {0};
-    DIR *directory = NULL;
-    const bool is_known = fstat(file, &facts) == 0;
-    bool is_done;
-    describe(&pack->stream->entry, &facts);
-    if ((pack->depth == 0 || S_ISDIR(facts.st_mode)) && is_generated(file))
-        is_done = leave_out(pack, "is not copied: the kernel generates it");
-    else if (S_ISREG(facts.st_mode))
-        is_done = pack_regular(pack, file, &facts);
-    else if (is_known && (directory = fdopendir(file)) != NULL)
-        is_done = pack_directory(pack, directory);
-    else
-        is_done = fail(pack);
-    (void)(directory != NULL ? closedir(directory) : close(file));
-    return is_done;
+    const bool is_directory = S_ISDIR(entry->facts.st_mode);
+    if (entry->error != 0)
+        return entry->error == ENOENT && entry->depth > 0 ? "was deleted before it was read" : NULL;
+    if (entry->is_special)
+        return "is not copied: it is a socket";
+    if ((entry->depth == 0 || is_directory) && entry->file >= 0 && is_generated(entry->file))
+        return "is not copied: the kernel generates it";
+    return is_directory && pack->source->filter != NULL ? pack->source->filter(entry->file) : NULL;
 }
 
-static bool fail_unless_deleted(struct pack *pack)
+static bool pack_entry(struct pack *pack, const struct walk_entry *entry)
 {
-    return errno == ENOENT && pack->depth > 0 ? leave_out(pack, "was deleted before it was read")
-                                              : fail(pack);
+    const struct stat *facts = &entry->facts;
+    if (entry->error != 0)
+        return fail_with(pack, entry->error);
+    pack->stream->entry.header =
+        (struct stream_header){.mode = facts->st_mode,
+                               .uid = facts->st_uid,
+                               .gid = facts->st_gid,
+                               .mtime_s = facts->st_mtim.tv_sec,
+                               .mtime_ns = (uint32_t)facts->st_mtim.tv_nsec,
+                               .device = facts->st_rdev};
+    strcpy(pack->stream->entry.link, entry->link);
+    if (S_ISREG(facts->st_mode))
+        return pack_regular(pack, entry->file, facts);
+    return (entry->file < 0 || add_xattrs(pack, entry->file)) && stream_write_entry(pack->stream);
 }
 
-static bool pack_entry(struct pack *pack, int parent, const char *name)
+static enum walk_step visit(void *context, struct walk_entry *entry)
 {
-    struct stream_entry *entry = &pack->stream->entry;
-    struct stat facts;
-    if (fstatat(parent, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
-        return fail_unless_deleted(pack);
-    if (S_ISSOCK(facts.st_mode))
-        return leave_out(pack, "is not copied: it is a socket");
-    if (S_ISREG(facts.st_mode) || S_ISDIR(facts.st_mode)) {
-        const int file =
-            openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-        return file < 0 ? fail_unless_deleted(pack) : pack_open_file(pack, file);
+    struct pack *pack = context;
+    struct stream *stream = pack->stream;
+    if (entry->error == ENAMETOOLONG) {
+        stream_fail(stream, "a path has more than %d levels or %d bytes: %.300s...", WALK_DEPTH_MAX,
+                    PATH_MAX - 1, entry->below);
+        return WALK_STOP;
     }
-    describe(entry, &facts);
-    const ssize_t bytes =
-        S_ISLNK(facts.st_mode) ? readlinkat(parent, name, entry->link, sizeof entry->link - 1) : 0;
-    if (bytes < 0)
-        return fail_unless_deleted(pack);
-    entry->link[bytes] = 0;
-    return stream_write_entry(pack->stream);
+    strcpy(stream->entry.path, entry->below);
+    if (entry->error == 0 && (S_ISREG(entry->facts.st_mode) || S_ISDIR(entry->facts.st_mode)))
+        walk_open(entry);
+    const char *notice = why_left_out(pack, entry);
+    if (notice == NULL)
+        return pack_entry(pack, entry) ? WALK_CONTINUE : WALK_STOP;
+    if (entry->depth == 0) {
+        stream_fail(stream, "%.300s %s", pack->source->path, notice);
+        return WALK_STOP;
+    }
+    stream_notice(stream, notice);
+    return WALK_SKIP;
 }
 
 bool stream_pack(struct stream *stream, const struct pack_source *source)
@@ -222,7 +176,8 @@ bool stream_pack(struct stream *stream, const struct pack_source *source)
         paths_resolve(source->path, source->follows || paths_names_directory(source->path), name);
     if (parent < 0)
         return fail(&pack);
-    const bool is_done = pack_entry(&pack, parent, name);
+    const struct walk walk = {.visit = visit, .context = &pack, .copies_devices = true};
+    const bool is_done = walk_tree_at(&walk, source->path, parent, name);
     close(parent);
     tdestroy(pack.first_names, free);
     return is_done;
