@@ -171,10 +171,11 @@
  *                 wanted role. settled (leader only): the committed configuration is as the roster
  *                 wants it, without the nodes that leave
  *   member N wanted voter|spare|leaving actual voter|standby|none lead any|prefer|avoid generation N|-
- *         ready 0|1
+ *         ready 0|1 waiting 0|1
  *                 (one line for each node of the roster, also this one; since release 0.14) actual: in
  *                 this node's Raft configuration. generation: of that node's roster; -: it is not
- *                 linked. ready: only the leader knows it of others
+ *                 linked. ready: only the leader knows it of others. waiting (after 0.14.1): it has
+ *                 all data, but the sole voter waits for another newcomer before it gives votes
  *   world NAME state none|standby|filling|running|moving|waiting-commit|stopped host 0|1 epoch N committed N digest HEX resumed N reason TEXT
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)

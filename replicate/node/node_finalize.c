@@ -18,8 +18,7 @@ void node_choose_cipher(struct node *node)
     seal_keys_allow_aegis(&node->keys, is_allowed);
 }
 
-/* BUSY, IO_ERROR: as store_finalize. */
-static enum status finalize(struct node *node)
+enum status node_finalize(struct node *node)
 {
     const enum status status = store_finalize(node->store);
     if (status != STATUS_OK) {
@@ -40,7 +39,7 @@ bool node_finalize_accepts(struct node *node, const struct peers_hello *hello)
         return true;
     }
     if (peer_is && (node->release.capabilities & CAPABILITY_FINALIZE) != 0) {
-        (void)finalize(node); /* the next hello tries again */
+        (void)node_finalize(node); /* the next hello tries again */
     }
     return false;
 }
@@ -51,7 +50,7 @@ void node_finalize_command(struct node *node, const struct node_answer *answer)
         node_fail(answer, STATUS_REFUSED, "a node is not connected, or runs a release before 0.12");
         return;
     }
-    const enum status status = node_finalized(node) ? STATUS_OK : finalize(node);
+    const enum status status = node_finalized(node) ? STATUS_OK : node_finalize(node);
     if (status == STATUS_OK) {
         node_say(answer, "ok");
     } else {

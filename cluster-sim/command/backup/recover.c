@@ -397,6 +397,8 @@ static void report_next(const struct cluster *cluster)
         progress("one node alone survives no loss of its disk: put other machines in place of the "
                  "lost ones soon, then: %s deploy %s%s",
                  command_name(), cluster->shown, hosts);
+        progress("for a machine with another address: %s node replace %s OLD NEW", command_name(),
+                 cluster->shown);
     }
 }
 

@@ -91,7 +91,7 @@ static void await_catch_up(const struct cluster *cluster, unsigned node)
     const uint64_t deadline_ms = clock_ms() + CATCH_UP_MS;
     for (;; sleep_ms(POLL_MS)) {
         status_collect(cluster, &status);
-        if (about->voter || about->roster.is_ready) {
+        if (about->voter || about->roster.is_ready || status_awaits_vote(&status, node)) {
             return;
         }
         if (clock_ms() > deadline_ms) {

@@ -3,11 +3,33 @@
 #include <errno.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/monitor.h"
+
+static bool runs_kernel(const struct node_status *about, const char *kernel)
+{
+    return about->kernel.hash[0] != 0 ? kernel_has_hash(kernel, about->kernel.hash)
+                                      : kernel_may_be_release(kernel, about->release);
+}
+
+enum outcome inherit_own_kernel(const struct cluster *cluster, const struct cluster_status *status)
+{
+    char own[PATH_MAX], kept[NODE_PATH_BYTES];
+    FOR_EACH_NODE (node, own_file_exists(OWN_FILE_KERNEL, own) ? cluster->members : 0) {
+        const struct node_status *about = &status->nodes[node];
+        node_path(kept, node, "kernel.elf");
+        if (about->answered && !about->kernel.is_trial && !runs_kernel(about, kept) &&
+            runs_kernel(about, own)) {
+            TRY(kernel_keep(cluster, own, kept));
+        }
+    }
+    return OUTCOME_OK;
+}
 
 bool inherit_find_kernel(const struct cluster *cluster, const struct cluster_status *status,
                          char path[PATH_MAX])

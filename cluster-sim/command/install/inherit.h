@@ -4,6 +4,11 @@
 
 #include "cluster-sim/command/nodes/status/status.h"
 
+/* After an `upgrade` from another directory: if nodes run this command's kernel, make it DIR's copy
+ * of theirs. FAILED: reported. */
+MUST_CHECK enum outcome inherit_own_kernel(const struct cluster *cluster,
+                                           const struct cluster_status *status);
+
 /* DIR's copy of the kernel that they run. False: none answers, or DIR lacks it. */
 MUST_CHECK bool inherit_find_kernel(const struct cluster *cluster,
                                     const struct cluster_status *status, char path[PATH_MAX]);

@@ -216,7 +216,8 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     } else if (is_bare_metal && bare_metal[need].node != NULL) {
         advice = &bare_metal[need];
     } else if (need == NEED_TIME &&
-               (status->state == CLUSTER_NO_QUORUM || status->nodes[node].is_spare)) {
+               (status->state == CLUSTER_NO_QUORUM || status->nodes[node].is_spare ||
+                status_awaits_vote(status, node))) {
         advice = &waits;
     }
     say(cluster, status, node, "  ", advice->node, to);

@@ -20,7 +20,8 @@ static enum outcome check_nodes(const struct cluster *cluster)
         if (about->state != NODE_UP) {
             return outcome_fail(OUTCOME_DEGRADED,
                                 "cannot finalize: it needs all nodes up, and node %u is not: %s; "
-                                "nothing was changed; look at: %s status %s",
+                                "nothing was changed; if it is lost, `node replace` finalizes too; "
+                                "look at: %s status %s",
                                 node, about->reason, command_name(), cluster->shown);
         }
         if (about->kernel.is_trial) {

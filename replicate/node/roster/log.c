@@ -17,6 +17,23 @@ static bool keeps_key(const struct node *node, const struct roster_head *next, u
                   IDENTITY_PUBLIC_BYTES) == 0;
 }
 
+static bool stays(const struct node *node, const struct roster_head *next, unsigned number)
+{
+    return keeps_key(node, next, number) && node_set_has(roster_staying(next), number);
+}
+
+/* Does `next` replace or remove a node that is not connected? That cannot wait until all nodes have
+ * shown their release. One that returns with an older release gets no links until its upgrade. */
+static bool is_repair(const struct node *node, const struct roster_head *next)
+{
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (!peers_is_up(node->peers, peer, PEERS_LANE_RAFT) && !stays(node, next, peer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *check_secrets(const struct node *node, const struct roster *next)
 {
     struct roster_state *state = node->roster.state;
@@ -60,7 +77,7 @@ static const char *check_content(const struct node *node, const struct roster *n
     if (refusal != NULL) {
         return refusal;
     }
-    if (!node_finalized(node)) {
+    if (!node_finalized(node) && !is_repair(node, &next->head)) {
         return "the last upgrade is not finalized: eidolon upgrade DIR --finalize";
     }
     return keeps_key(node, &next->head, node->boot->node_number)
@@ -80,7 +97,8 @@ static const char *why_all_are_needed(const struct node *node, const struct rost
     if (memcmp(head->admins, next->head.admins, sizeof head->admins) != 0) {
         return "a change of administrators";
     }
-    return head->generation == 0 ? "a cluster's first change" : NULL;
+    return head->generation == 0 && !is_repair(node, &next->head) ? "a cluster's first change"
+                                                                  : NULL;
 }
 
 static enum status check_peers(const struct node *node, const struct roster *next,
@@ -96,8 +114,7 @@ static enum status check_peers(const struct node *node, const struct roster *nex
         }
         const bool is_current =
             is_linked && node->roster.state->peer_generations[peer] == node->roster.head.generation;
-        if (need != NULL && !is_current && keeps_key(node, &next->head, peer) &&
-            node_set_has(roster_staying(&next->head), peer)) {
+        if (need != NULL && !is_current && stays(node, &next->head, peer)) {
             (void)snprintf(reason, REASON_BYTES_MAX,
                            "node %u is not connected, and %s needs all nodes that stay; start, "
                            "replace or remove it",
@@ -118,6 +135,17 @@ static enum status check_cluster(const struct node *node, const struct roster *n
         return STATUS_BUSY;
     }
     return check_peers(node, next, reason);
+}
+
+/* For a repair that has passed all other checks, so the connected majority knows rosters. It
+ * follows when it connects again. Returns BUSY: the next request finds the node finalized. */
+static enum status finalize_first(struct node *node, char reason[REASON_BYTES_MAX])
+{
+    const enum status status = node_majority(node) ? node_finalize(node) : STATUS_BUSY;
+    (void)snprintf(reason, REASON_BYTES_MAX, "%s",
+                   status == STATUS_IO_ERROR ? "the leader's disk cannot be written"
+                                             : "the cluster is being finalized");
+    return STATUS_BUSY;
 }
 
 /* --- The entry --- */
@@ -142,7 +170,10 @@ enum status node_roster_propose(struct node *node, char reason[REASON_BYTES_MAX]
         (void)snprintf(reason, REASON_BYTES_MAX, "%s", refusal);
         return STATUS_REFUSED;
     }
-    const enum status status = check_cluster(node, &state->proposal, reason);
+    enum status status = check_cluster(node, &state->proposal, reason);
+    if (status == STATUS_OK && !node_finalized(node)) {
+        status = finalize_first(node, reason);
+    }
     state->proposed_until_ns = status == STATUS_OK ? node_now_ns(node) + PROPOSAL_NS : 0;
     node_roster_submit_tick(node);
     return status;

@@ -127,20 +127,26 @@ void node_roster_command(struct node *node, const struct node_answer *answer, co
 
 /* --- Status --- */
 
-/* Up to date, with all restore points, and in their wanted roles. */
-static node_set ready_nodes(const struct node *node)
+/* Up to date, with all restore points. */
+static node_set complete_nodes(const struct node *node)
 {
     if (!node_majority(node) || group_disk_failed(node->group)) {
         return 0;
     }
-    const node_set misplaced = group_voters(node->group) ^ group_wanted_voters(node->group);
-    node_set ready = group_ready(node->group) & roster_staying(&node->roster.head) & ~misplaced;
-    FOR_EACH_NODE (number, ready) {
+    node_set complete = group_ready(node->group) & roster_staying(&node->roster.head);
+    FOR_EACH_NODE (number, complete) {
         if (!keeper_node_holds_all(node, number)) {
-            ready &= ~node_set_of(number);
+            complete &= ~node_set_of(number);
         }
     }
-    return ready;
+    return complete;
+}
+
+/* Is this node a sole voter that gives no vote until another newcomer has caught up? */
+static bool withholds_votes(const struct node *node)
+{
+    return node->roster.head.generation != 0 && group_is_sole_voter(node->group) &&
+           (group_wanted_voters(node->group) & ~group_ready(node->group)) != 0;
 }
 
 static const char *actual_role(const struct node *node, unsigned number)
@@ -153,7 +159,7 @@ static const char *actual_role(const struct node *node, unsigned number)
 }
 
 static void report_member(const struct node *node, const struct node_answer *answer,
-                          unsigned number, bool is_ready)
+                          unsigned number, bool is_ready, bool is_waiting)
 {
     static const char *const roles[] = {"none", "voter", "spare", "leaving"};
     static const char *const leads[] = {"any", "prefer", "avoid"};
@@ -165,20 +171,27 @@ static void report_member(const struct node *node, const struct node_answer *ans
             is_self ? node->roster.head.generation : node->roster.state->peer_generations[number];
         (void)snprintf(generation, sizeof generation, "%llu", known);
     }
-    node_say(answer, "member %u wanted %s actual %s lead %s generation %s ready %d", number,
-             roles[wanted->role], actual_role(node, number), leads[wanted->lead], generation,
-             is_ready);
+    node_say(answer, "member %u wanted %s actual %s lead %s generation %s ready %d waiting %d",
+             number, roles[wanted->role], actual_role(node, number), leads[wanted->lead],
+             generation, is_ready, is_waiting);
 }
 
 void node_roster_report(const struct node *node, const struct node_answer *answer)
 {
     const struct roster_head *head = &node->roster.head;
-    const node_set ready = ready_nodes(node);
+    const node_set complete = complete_nodes(node);
+    const node_set misplaced =
+        complete != 0 ? group_voters(node->group) ^ group_wanted_voters(node->group) : 0;
+    const node_set ready = complete & ~misplaced;
+    const node_set waiting = misplaced != 0 && withholds_votes(node)
+                                 ? complete & misplaced & ~group_voters(node->group)
+                                 : 0;
     node_say(answer, "roster generation %llu keys %u removed %d ready %d settled %d",
              (unsigned long long)head->generation, (unsigned)head->key_count,
              node->roster.is_removed, node_set_has(ready, node->boot->node_number),
              node_takes_part(node) && node->leading && group_roster_reached(node->group));
     FOR_EACH_NODE (number, roster_members(head)) {
-        report_member(node, answer, number, node_set_has(ready, number));
+        report_member(node, answer, number, node_set_has(ready, number),
+                      node_set_has(waiting, number));
     }
 }

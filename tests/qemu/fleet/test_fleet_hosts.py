@@ -60,6 +60,26 @@ class Hosts(Site):
         self.assertEqual(self.disks(b) + self.disks(c) + b.processes() + c.processes(), [])
         self.assert_hosts(d)
 
+    def test_two_dead_hosts_are_replaced_after_recover(self):
+        a, b, c, d, e = map(self.add_host, "abcde")
+        self.begin(a, b, c)
+        self.power_off(a)
+        self.power_off(b)
+        self.assertExit(self.eidolon("recover", "plant", "--yes"), OK, "node replace")
+        self.serve_echo("plant")
+        self.connection = self.connect_echo("plant")
+        self.assertExit(self.eidolon("node", "replace", "plant", a.address, d.address), OK,
+                        "node 1 has all data")
+        lab.wait_until(lambda: "copies: 2 of 3" in self.eidolon("status", "plant").stdout,
+                       "the new node counts as a copy")
+        self.assertNotIn("by itself", self.eidolon("status", "plant").stdout)
+
+        for kernel in self.place.glob("plant/node*/kernel.elf"):  # as if upgraded from a copy
+            kernel.unlink()
+            kernel.write_text("the kernel of an earlier release")
+        self.done("node", "replace", "plant", b.address, e.address)
+        self.assert_hosts(d, e, c)
+
     def test_renamed_host_is_replaced_and_comes_back_as_a_spare(self):
         a, b = map(self.add_host, "ab")
         self.begin(a)

@@ -36,6 +36,25 @@ class FilesCase(TestCase):
 
 
 @release
+@earlier_releases.needs(compat.RELEASE_0_8_5)
+class DeadNode(FilesCase):
+    def test_its_replacement_finalizes_the_cluster(self):
+        cluster = compat.released_cluster(self, "--system", "small", release=compat.RELEASE_0_8_5)
+        cluster.wait_ok()
+        self.write(cluster, "old")
+        cluster.command("upgrade")
+        cluster.kill(3)
+        wait_until(lambda: re.search(r"\nmember 3 .* generation - ", cluster.command(
+            "node", "manage", cluster.wait_host(other_than=3), "status")), "its link has ended")
+        self.assertExit(cluster.try_command("node", "add", "--spare"), FAILED, "not finalized")
+        self.assertEqual(formats(cluster, (1, 2)), {"finalized 0 cipher chacha"})
+        self.assertExit(cluster.try_command("node", "replace", 3), OK, "finalized the cluster")
+        cluster.wait_ok()
+        self.assertEqual(formats(cluster), {"finalized 1 cipher aegis"})
+        self.assert_files(cluster, "old")
+
+
+@release
 @earlier_releases.needs(RELEASE_0_11)
 class Upgraded(FilesCase):
     def test_rollback_works_until_the_cluster_is_finalized(self):

@@ -137,6 +137,30 @@ static void test_roster_needs_a_finalized_cluster(void **state)
     ASSERT_HAS(propose(&owner), "not finalized");
 }
 
+static void test_roster_finalizes_the_cluster_only_to_replace_a_dead_node(void **state)
+{
+    (void)state;
+    (void)start(3, BOOT_FIRST_VERSION);
+    struct nodes_node *dead = follower(0), *other = follower(1);
+    nodes_power_cut(dead);
+    assert_progress();
+    ASSERT_HAS(propose(&owner), "not finalized");
+    set_member(dead->number, ROSTER_VOTER, 11);
+    reboot(other);
+    other->node->release.capabilities &= ~(uint32_t)CAPABILITY_ROSTER;
+    assert_progress();
+    RUN_UNTIL(strstr(propose(&owner), "runs a release before") != NULL);
+    assert_false(node_finalized(leader()->node));
+    reboot(other);
+    assert_progress();
+    sign(1, &owner);
+    RUN_UNTIL((put(leader()), strstr(submit(leader()), "committed 1") != NULL));
+    assert_true(node_finalized(other->node));
+    erase(dead);
+    install(dead, 11);
+    RUN_UNTIL(is_ready(dead) && node_finalized(dead->node));
+}
+
 static void test_roster_with_harmful_content_is_refused(void **state)
 {
     const struct identity stranger = identity_of(50);
@@ -244,6 +268,22 @@ static void test_roster_grows_one_node_to_three_and_shrinks_to_another(void **st
     }
     reboot(&nodes->node[3]);
     assert_progress();
+}
+
+static void test_roster_reports_a_newcomer_that_waits_for_the_other_one(void **state)
+{
+    (void)state;
+    set_member(2, ROSTER_VOTER, 2);
+    set_member(3, ROSTER_VOTER, 3);
+    commit();
+    assert_false(status_has(leader(), "waiting 1"));
+    install(&nodes->node[2], 2);
+    RUN_UNTIL(status_has(leader(), "generation 1 ready 0 waiting 1"));
+    (void)nodes_run(nodes, 300, NULL);
+    assert_true(group_is_sole_voter(leader()->node->group));
+    install(&nodes->node[3], 3);
+    RUN_UNTIL(status_has(leader(), "settled 1"));
+    assert_false(status_has(leader(), "waiting 1"));
 }
 
 static void test_roster_halts_a_replaced_node_that_returns(void **state)
@@ -358,11 +398,14 @@ int main(void)
         WITH_THREE(test_roster_outlasts_a_rewind),
         WITH_THREE(test_roster_commands_check_their_input),
         cmocka_unit_test_teardown(test_roster_needs_a_finalized_cluster, tear_down),
+        cmocka_unit_test_teardown(test_roster_finalizes_the_cluster_only_to_replace_a_dead_node,
+                                  tear_down),
         WITH_ONE(test_roster_with_harmful_content_is_refused),
         WITH_THREE(test_roster_that_needs_an_absent_node_is_refused),
         WITH_THREE(test_roster_of_a_recovery_needs_only_a_majority),
         WITH_THREE(test_roster_and_older_releases_exclude_each_other),
         WITH_ONE(test_roster_grows_one_node_to_three_and_shrinks_to_another),
+        WITH_ONE(test_roster_reports_a_newcomer_that_waits_for_the_other_one),
         WITH_THREE(test_roster_halts_a_replaced_node_that_returns),
         WITH_ONE(test_roster_renews_the_key_of_a_leader),
         WITH_THREE(test_roster_renews_the_key_of_a_leader),

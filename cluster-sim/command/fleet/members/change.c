@@ -97,8 +97,8 @@ static enum outcome await_steady_state(struct change *change)
         FOR_EACH_NODE (node, cluster->members & ~cluster->leaving) {
             running |= status->nodes[node].pid != 0 ? node_set_of(node) : 0;
         }
-        if ((status->leader != 0 && (running & ~leader_report(change)->ready) == 0) ||
-            clock_ms() > deadline_ms) {
+        running &= ~(leader_report(change)->ready | leader_report(change)->waiting);
+        if ((status->leader != 0 && running == 0) || clock_ms() > deadline_ms) {
             break;
         }
         sleep_ms(POLL_MS);

@@ -109,11 +109,12 @@ enum outcome machines_check(const struct cluster *cluster, const struct cluster_
     if (!placement_of(cluster)->has_agents) {
         return check_local_space(cluster, status, plan->joining);
     }
+    TRY(inherit_own_kernel(cluster, status));
     TRY(agents_require_current(cluster, status, verb, true));
     if (!inherit_find_kernel(cluster, status, kernel)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s refused: %s lacks the kernel that the nodes run; use the copy of "
-                            "the directory in which `upgrade` was last run",
+                            "%s refused: %s lacks the kernel that the nodes run; install their "
+                            "release here, or use the directory in which `upgrade` was last run",
                             verb, cluster->shown);
     }
     FOR_EACH_NODE (node, plan->joining) {

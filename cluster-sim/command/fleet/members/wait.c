@@ -105,6 +105,7 @@ static bool are_ready(struct wait *wait)
     FOR_EACH_NODE (node, wait->nodes) {
         unready |= wait->status->nodes[node].roster.is_ready ? 0 : node_set_of(node);
     }
+    unready &= ~leader_report(wait)->waiting;
     blame(wait, unready);
     return unready == 0;
 }
@@ -113,7 +114,13 @@ enum outcome wait_ready(const struct cluster *cluster, struct cluster_status *st
                         node_set nodes)
 {
     struct wait wait = {.cluster = cluster, .status = status, .nodes = nodes};
-    return nodes == 0 ? OUTCOME_OK : wait_until(&wait, are_ready);
+    TRY(nodes == 0 ? OUTCOME_OK : wait_until(&wait, are_ready));
+    FOR_EACH_NODE (node, nodes & leader_report(&wait)->waiting) {
+        progress("node %u has all data, and gets its vote when the missing nodes are there too; "
+                 "see: %s status %s",
+                 node, command_name(), cluster->shown);
+    }
+    return OUTCOME_OK;
 }
 
 static bool is_settled(struct wait *wait)

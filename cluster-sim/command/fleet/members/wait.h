@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/nodes/status/status.h"
 
-/* `nodes` are up to date, and have their roles. */
+/* `nodes` are up to date, and have their roles, or wait only for other nodes to get votes. */
 MUST_CHECK enum outcome wait_ready(const struct cluster *cluster, struct cluster_status *status,
                                    node_set nodes);
 

@@ -227,8 +227,20 @@ enum outcome roster_client_update(struct cluster *cluster)
 
 /* --- Preconditions --- */
 
-const char *roster_client_obstacle(const struct cluster *cluster,
-                                   const struct cluster_status *status)
+/* `upgrade --finalize` needs all nodes, so the leader finalizes by itself if a roster replaces or
+ * removes a dead one. A kernel on trial may fall back to one that cannot read the disk then. */
+static bool leader_may_finalize(const struct cluster *cluster, const struct cluster_status *status)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        if (status->nodes[node].answered && status->nodes[node].kernel.is_trial) {
+            return false;
+        }
+    }
+    return (cluster->members & ~status->nodes[status->leader].roster.linked) != 0;
+}
+
+static const char *find_obstacle(const struct cluster *cluster, const struct cluster_status *status,
+                                 bool may_finalize)
 {
     const struct node_status *leader = &status->nodes[status->leader];
     if (status->leader == 0) {
@@ -244,8 +256,15 @@ const char *roster_client_obstacle(const struct cluster *cluster,
         return "the directory could not get the leader's later roster; try again, or use the copy "
                "in which the last change was made";
     }
-    return leader->is_finalized ? NULL
-                                : "the cluster is not finalized; run `upgrade --finalize` first";
+    return leader->is_finalized || may_finalize
+               ? NULL
+               : "the cluster is not finalized; run `upgrade --finalize` first";
+}
+
+const char *roster_client_obstacle(const struct cluster *cluster,
+                                   const struct cluster_status *status)
+{
+    return find_obstacle(cluster, status, false);
 }
 
 node_set roster_client_old_agents(const struct cluster *cluster,
@@ -301,7 +320,7 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     if (status->leader == 0 || !status->background_alive) {
         TRY(status_require_world(cluster, status, verb));
     }
-    const char *obstacle = roster_client_obstacle(cluster, status);
+    const char *obstacle = find_obstacle(cluster, status, leader_may_finalize(cluster, status));
     if (obstacle != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s refused: %s; nothing was changed", verb, obstacle);
     }
@@ -470,6 +489,9 @@ enum outcome roster_client_commit(struct cluster *cluster, struct cluster_status
     TRY(submit(cluster, status, &roster, &is_overtaken));
     if (is_overtaken) {
         return accept_equal_winner(cluster, status, draft);
+    }
+    if (!status->nodes[status->leader].is_finalized) {
+        progress("this change has also finalized the cluster");
     }
     tell_agents(cluster, status, &roster);
     if (roster_adopt(cluster, &roster) != OUTCOME_OK) {

@@ -269,6 +269,10 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
         about->roster.is_ready |=
             about->is_spare && node_set_has(status->nodes[leader].roster.ready, node);
         judge_node(cluster, about, leader != 0 || status->world_answers);
+        if (about->need == NEED_TIME && status_awaits_vote(status, node)) {
+            text_copy(about->reason, sizeof about->reason,
+                      "it has all data, and gets its vote when the missing nodes are there too");
+        }
     }
     if (leader != 0) {
         note_lost_links(cluster, status, leader);

@@ -22,6 +22,7 @@ static void take_member(struct roster_report *report, const char *line)
     report->leaving |= strcmp(wanted, "leaving") == 0 ? one : 0;
     report->voters |= strcmp(actual, "voter") == 0 ? one : 0;
     report->ready |= ready == 1 ? one : 0;
+    report->waiting |= strstr(line, " waiting 1") != NULL ? one : 0;
     report->linked |= parse_number(generation, 0, INT64_MAX, &report->generations[node]) ? one : 0;
 }
 
@@ -42,6 +43,11 @@ void status_roster_take(struct roster_report *report, const char *line)
     report->is_removed = removed == 1;
     report->is_ready = ready == 1;
     report->is_settled = settled == 1;
+}
+
+bool status_awaits_vote(const struct cluster_status *status, unsigned node)
+{
+    return node_set_has(status->nodes[status->leader].roster.waiting, node);
 }
 
 node_set status_voters(const struct cluster *cluster, const struct cluster_status *status)

@@ -13,12 +13,16 @@ struct roster_report {
     node_set members, spares, leaving; /* as its roster wants them */
     node_set voters;                   /* in its Raft configuration */
     node_set ready;                    /* only a leader knows it of others */
+    node_set waiting;                  /* they have all data, and await other newcomers to vote */
     node_set linked;
     uint64_t generations[COMMAND_NODES_MAX + 1]; /* of those, by node number */
 };
 
 /* Parse one line of a node's status. Others, and malformed ones, are ignored. */
 void status_roster_take(struct roster_report *report, const char *line);
+
+/* Is `node` one of the leader's `waiting`? */
+bool status_awaits_vote(const struct cluster_status *status, unsigned node);
 
 /* Who votes now, by the leader, or else by the most advanced node. Without a roster or such a node:
  * cluster_voters. */

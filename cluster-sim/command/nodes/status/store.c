@@ -86,8 +86,9 @@ struct world_copies status_store_copies(const struct cluster *cluster,
         const struct node_status *node = &status->nodes[number];
         const struct node_peer *peer = &status->nodes[status->leader].peers[number];
         uint64_t left_ms = 0;
-        if (node->state == NODE_UP && (number == status->leader || peer->link) &&
-            node->store.catchup_left == 0 && node->behind_ms < COMMAND_BEHIND_MS_MAX) {
+        if ((node->state == NODE_UP || status_awaits_vote(status, number)) &&
+            (number == status->leader || peer->link) && node->store.catchup_left == 0 &&
+            node->behind_ms < COMMAND_BEHIND_MS_MAX) {
             copies.count++;
             continue;
         }
