@@ -34,8 +34,10 @@ static void end_probe(struct tunnel *tunnel)
 static void fall(struct tunnel *tunnel, uint64_t now_ms)
 {
     for (unsigned at = 0; at < COMMAND_TUNNEL_CLIENTS_MAX; at++) {
-        if (tunnel->clients[at].state >= TUNNEL_OPENING) {
+        if (tunnel->clients[at].state == TUNNEL_OPEN) {
             tunnel_client_reset(&tunnel->clients[at]);
+        } else if (tunnel->clients[at].state == TUNNEL_OPENING) {
+            tunnel_client_wait_again(&tunnel->clients[at]);
         }
     }
     child_kill(tunnel->ssh);

@@ -34,12 +34,18 @@ static void close_one(int *descriptor)
     *descriptor = -1;
 }
 
-static void release(struct tunnel_client *client)
+void tunnel_client_wait_again(struct tunnel_client *client)
 {
-    close_one(&client->socket);
     close_one(&client->control);
     close_one(&client->in.to);
     close_one(&client->out.from);
+    client->state = TUNNEL_WAITING;
+}
+
+static void release(struct tunnel_client *client)
+{
+    tunnel_client_wait_again(client);
+    close_one(&client->socket);
     client->state = TUNNEL_FREE;
 }
 
@@ -149,7 +155,7 @@ bool tunnel_client_ask(struct tunnel_client *client, const char *control_path)
     client->answer_bytes = 0;
     client->state = TUNNEL_OPENING;
     if (!asked) {
-        tunnel_client_reset(client);
+        tunnel_client_wait_again(client);
     }
     return true;
 }
@@ -177,9 +183,12 @@ static void take_answer(struct tunnel_client *client)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    client->answer_bytes += got > 0 ? (size_t)got : 0;
-    if (got <= 0 || (next_message(client, &at, &type, &detail) &&
-                     (type != MUX_HELLO || detail != MUX_VERSION))) {
+    if (got <= 0) {
+        tunnel_client_wait_again(client); /* ssh has ended */
+        return;
+    }
+    client->answer_bytes += (size_t)got;
+    if (next_message(client, &at, &type, &detail) && (type != MUX_HELLO || detail != MUX_VERSION)) {
         tunnel_client_reset(client);
     } else if (at > 0 && next_message(client, &at, &type, &detail)) {
         if (type == MUX_SESSION_OPENED) {

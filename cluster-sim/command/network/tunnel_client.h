@@ -8,7 +8,8 @@
  *   OPENING  the channel is requested; the world has not answered
  *   OPEN     relaying
  *
- * FREE -> WAITING (begin) -> OPENING (ask) -> OPEN -> FREE; any -> FREE (reset) */
+ * FREE -> WAITING (begin) -> OPENING (ask) -> OPEN -> FREE; any -> FREE (reset)
+ * OPENING -> WAITING (wait_again) */
 #ifndef EIDOLON_COMMAND_TUNNEL_CLIENT_H
 #define EIDOLON_COMMAND_TUNNEL_CLIENT_H
 
@@ -50,6 +51,10 @@ void tunnel_client_begin(struct tunnel_client *client, int socket, const struct 
 
 /* Request the channel from the ssh at `control_path`. False: it is not listening. */
 bool tunnel_client_ask(struct tunnel_client *client, const char *control_path);
+
+/* Give up a channel that has not opened. No byte of the client has been read yet, so the next ssh
+ * can serve it, until its first deadline. */
+void tunnel_client_wait_again(struct tunnel_client *client);
 
 /* End it at once, with a reset. */
 void tunnel_client_reset(struct tunnel_client *client);
