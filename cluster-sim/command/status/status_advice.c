@@ -227,9 +227,9 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     if (advice->first != NULL) {
         say(cluster, status, node, "    ", advice->first, to);
     }
-    if (need == NEED_HOST && status->nodes[node].state == NODE_DOWN &&
+    if ((need == NEED_HOST || need == NEED_DEPLOY) && status->nodes[node].state == NODE_DOWN &&
         status->nodes[status->leader].roster.is_known) {
-        if (cluster->generation != 0) {
+        if (need == NEED_HOST && cluster->generation != 0) {
             say(cluster, status, node, "    ", "if it is not installed yet: @e deploy @d @h", to);
         }
         say(cluster, status, node, "    ", "if the machine is lost: @e node replace @d @n HOST",
