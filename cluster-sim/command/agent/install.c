@@ -9,10 +9,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/agent/node_directory.h"
+#include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/agent/service.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/files.h"
+#include "replicate/agent/member.h"
 
 enum { UNIT_BYTES = 4 * PATH_MAX };
 
@@ -141,6 +146,41 @@ static bool serves_other_directory(const char *unit_path, char directory[PATH_MA
     }
     directory[bytes] = 0;
     return access(directory, F_OK) == 0 && !file_is_same(directory, ".");
+}
+
+enum outcome start_installed_node(const struct cluster *cluster, unsigned node)
+{
+    char name[SERVICE_NAME_BYTES], unit[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
+    char note[NODE_PATH_BYTES], other[PATH_MAX];
+    (void)snprintf(unit, sizeof unit, SERVICE_UNITS "/%s", service_name(cluster, node, name));
+    if (qemu_running(node, NULL)) {
+        progress("node %u is running already", node);
+        return OUTCOME_OK;
+    }
+    if (node_status_is_removed(node)) {
+        return outcome_fail(OUTCOME_FAILED, "node %u stays down: " MEMBER_REMOVED, node);
+    }
+    if (node_directory_waits()) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node %u stays down, as a `recover` or `world renew` is unfinished; "
+                            "finish it from the cluster's directory, or save the old world: %s "
+                            "backup %s FILE",
+                            node, command_name(), cluster->shown);
+    }
+    if (unlink(node_path(note, node, "note")) != 0 && errno != ENOENT) {
+        return files_fail_write(cluster, note, errno);
+    }
+    if (!service_is_installed(name) || serves_other_directory(unit, other)) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "node %u has no service here, and starts with its next agent; end any "
+                            "that runs, then: %s node run %s --bridge BRIDGE",
+                            node, command_name(), cluster->shown);
+    }
+    if (service_control("restart", name) != 0) {
+        return outcome_fail(OUTCOME_FAILED, "node %u does not start; see: journalctl -u %s", node,
+                            name);
+    }
+    return service_await_node(cluster, node);
 }
 
 enum outcome uninstall_node(const struct cluster *cluster, unsigned node)

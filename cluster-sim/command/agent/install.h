@@ -20,4 +20,8 @@ MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned nod
 /* Stop the node and remove its unit. Its directory stays. */
 MUST_CHECK enum outcome uninstall_node(const struct cluster *cluster, unsigned node);
 
+/* `node start` on the node's host, which needs no key: let a stopped node run, by a restart of its
+ * service. DEGRADED: it has none, or does not stay up. FAILED. Both are reported. */
+MUST_CHECK enum outcome start_installed_node(const struct cluster *cluster, unsigned node);
+
 #endif

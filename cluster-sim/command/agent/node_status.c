@@ -105,8 +105,7 @@ static void print_node(const struct cluster *cluster, unsigned node,
     }
 }
 
-/* By the roster that its agent has stored. */
-static bool is_removed(unsigned node)
+bool node_status_is_removed(unsigned node)
 {
     static const struct agent_seeds no_seeds;
     struct node_module module;
@@ -123,7 +122,7 @@ static void print_all(const struct cluster *cluster, unsigned node,
     char address[INET_ADDRSTRLEN];
     cluster_world_address(cluster, world);
     (void)inet_ntop(AF_INET, world, address, sizeof address);
-    if (is_removed(node)) {
+    if (node_status_is_removed(node)) {
         printf("node %u stays down: " MEMBER_REMOVED "; to delete its disk and keys: %s node "
                "uninstall %s --erase\n",
                node, command_name(), cluster->shown);
@@ -139,10 +138,9 @@ static void print_all(const struct cluster *cluster, unsigned node,
     printf("here: what happened to it: %s events %s   (its whole log: %s log %s %u)\n",
            command_name(), cluster->shown, command_name(), cluster->shown, node);
     printf("on the machine that made the cluster, with its directory: all nodes, and what to do: "
-           "eidolon status DIR%s",
-           status->nodes[node].pid != 0 ? "\n" : "; ");
+           "eidolon status DIR\n");
     if (status->nodes[node].pid == 0) {
-        printf("start this one: eidolon node start DIR %u\n", node);
+        printf("to start this one: %s node start %s %u\n", command_name(), cluster->shown, node);
     }
 }
 
@@ -157,7 +155,7 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
         about->pid = pid;
         about->state = NODE_UP;
         read_turn(node, about->absence);
-    } else if (is_removed(node)) {
+    } else if (node_status_is_removed(node)) {
         text_copy(about->reason, sizeof about->reason, MEMBER_REMOVED);
     } else {
         qemu_explain_absence(node, about->reason, sizeof about->reason);

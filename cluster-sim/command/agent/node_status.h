@@ -15,4 +15,7 @@
  * without it. NO_QUORUM: the world does not answer. */
 MUST_CHECK enum outcome node_status_print(const struct cluster *cluster, unsigned node, bool json);
 
+/* By the roster that its agent has stored. */
+bool node_status_is_removed(unsigned node);
+
 #endif

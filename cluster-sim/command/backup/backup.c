@@ -24,6 +24,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "back up this restore point", .fallback = "the present"};
@@ -179,7 +180,7 @@ static enum outcome take_world(struct cluster *cluster, uint64_t point, struct t
                             "backup failed: %s/cluster is gone or damaged; look at: %s status %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    TRY(point == 0 ? unfinished_check_cluster(cluster) : OUTCOME_OK);
+    TRY(point == 0 && node_identity_here() == 0 ? unfinished_check_cluster(cluster) : OUTCOME_OK);
     return world_take(cluster, &taker);
 }
 
@@ -349,8 +350,10 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
     }
     if (target.may_be_behind) {
         outcome = outcome_fail(OUTCOME_DEGRADED,
-                               "the backup may lack the latest changes, as most disks are lost or "
-                               "damaged; keep your older backups");
+                               "the backup may lack the latest changes, as %s; keep your older "
+                               "backups",
+                               node_identity_here() != 0 ? "only this host's disk was read"
+                                                         : "most disks are lost or damaged");
     }
     if (target.lost_pages > 0) {
         outcome = outcome_fail(OUTCOME_DEGRADED,
@@ -359,7 +362,8 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
                                target.lost_pages, target.lost_pages == 1 ? "" : "s");
     }
     /* The age of the last backup is that of the last complete state. Members may have changed. */
-    if (request->point.number == 0 && outcome == OUTCOME_OK && cluster_reload(cluster)) {
+    if (request->point.number == 0 && outcome == OUTCOME_OK && node_identity_here() == 0 &&
+        cluster_reload(cluster)) {
         node_ops(cluster)->note_backup(cluster, target.incremental == NULL);
     }
     return outcome;

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -116,7 +117,8 @@ static int add_directory(const struct cluster *cluster, const struct world_sourc
     struct boot_config boot;
     char path[NODE_PATH_BYTES];
     size_t at = facts->owner_bytes + 1, lines = 0;
-    if (!placement_of(cluster)->has_agents || at + sizeof directory >= sizeof files->owner) {
+    if (!placement_of(cluster)->has_agents || node_identity_here() != 0 ||
+        at + sizeof directory >= sizeof files->owner) {
         return 0;
     }
     memcpy(directory.sealing_key, source->boot.sealing_key, sizeof directory.sealing_key);

@@ -1,12 +1,14 @@
 /* `stop`, and `node stop`, `start`, `kill` and `lose-disk`. */
 #include <string.h>
 
+#include "cluster-sim/command/agent/install.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 static struct cluster_status status;
 
@@ -62,13 +64,20 @@ const struct command cmd_node_stop = {
     .on_node = lifecycle_node_stop,
 };
 
+static enum outcome start_command(struct cluster *cluster, unsigned node)
+{
+    return node_identity_here() == node ? start_installed_node(cluster, node)
+                                        : lifecycle_node_start(cluster, node);
+}
+
 const struct command cmd_node_start = {
     .name = "node start",
     .form = "DIR NODE",
     .summary = "boot a node that is down",
+    .details = "As root on a host, DIR may be the directory of its node, in /var/lib/eidolon.",
     .example = "node start demo 2",
     .refresh = REFRESH_HOSTS,
-    .on_node = lifecycle_node_start,
+    .on_node = start_command,
 };
 
 const struct command cmd_node_kill = {

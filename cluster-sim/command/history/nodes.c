@@ -8,6 +8,7 @@
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/world_source.h"
+#include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/sizes.h"
 
 static enum outcome fail_older(const struct cluster *cluster, const char *what)
@@ -71,7 +72,7 @@ static enum outcome list_disks(const struct cluster *cluster, const char *what, 
 enum outcome nodes_list(const struct cluster *cluster, const char *what, struct past *past)
 {
     static struct cluster_status status;
-    if (node_ops(cluster)->none_runs(cluster)) {
+    if (node_identity_here() != 0 || node_ops(cluster)->none_runs(cluster)) {
         return list_disks(cluster, what, past);
     }
     if (background_process_prepare(cluster) != OUTCOME_OK) {

@@ -19,6 +19,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/node_identity.h"
 #include "replicate/store/store_restore_points.h"
 
 static uint64_t read_bytes;
@@ -36,7 +37,8 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(error));
         return STATUS_IO_ERROR;
     }
-    enum status status = node_ops(cluster)->open_disk(cluster, source, node, &disk, reason);
+    const struct node_ops *ops = node_identity_here() == node ? &node_ops_local : node_ops(cluster);
+    enum status status = ops->open_disk(cluster, source, node, &disk, reason);
     if (status == STATUS_OK && !key_ring_read(&source->ring, &disk, &source->boot)) {
         text_copy(reason, REASON_BYTES_MAX, "no key in this directory decrypts its roster");
         return STATUS_IO_ERROR;

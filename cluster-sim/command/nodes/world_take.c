@@ -1,7 +1,9 @@
 #include "cluster-sim/command/nodes/world_take.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/node_request.h"
@@ -226,6 +228,75 @@ static enum outcome take_from_disks(const struct cluster *cluster, const struct 
     return OUTCOME_OK;
 }
 
+/* --- A node's directory on its host --- */
+
+enum { SUPERBLOCKS_BYTES = 2 * DISK_BLOCK_BYTES, HOST_ATTEMPTS = 3 };
+
+/* Zeros if they cannot be read; opening the disk then reports why. */
+static void read_superblocks(unsigned node, uint8_t blocks[SUPERBLOCKS_BYTES])
+{
+    char path[NODE_PATH_BYTES];
+    const int disk = open(node_path(path, node, "disk.img"), O_RDONLY | O_CLOEXEC);
+    if (disk < 0 || pread(disk, blocks, SUPERBLOCKS_BYTES, 0) != SUPERBLOCKS_BYTES) {
+        memset(blocks, 0, SUPERBLOCKS_BYTES);
+    }
+    if (disk >= 0) {
+        close(disk);
+    }
+}
+
+static bool has_new_checkpoint(unsigned node, const uint8_t before[SUPERBLOCKS_BYTES])
+{
+    uint8_t now[SUPERBLOCKS_BYTES];
+    read_superblocks(node, now);
+    return memcmp(before, now, sizeof now) != 0;
+}
+
+/* Without the owner's key, a running node cannot be asked to keep its checkpoint. But it overwrites
+ * neither that nor the log behind it before it has written another one. */
+static enum outcome take_on_host(const struct cluster *cluster, const struct world_taker *taker,
+                                 unsigned node)
+{
+    bool absent[COMMAND_NODES_MAX + 1] = {false};
+    FOR_EACH_NODE (other, cluster->members) {
+        absent[other] = other != node;
+    }
+    for (unsigned attempt = 0; attempt < HOST_ATTEMPTS; attempt++) {
+        struct world_survivors survivors;
+        struct world_source source;
+        uint8_t before[SUPERBLOCKS_BYTES];
+        char reason[REASON_BYTES_MAX];
+        bool failed = false;
+        read_superblocks(node, before);
+        enum status status = world_source_of_survivor(&source, cluster, absent, &survivors, reason);
+        if (status == STATUS_OK) {
+            status = has_new_checkpoint(node, before)
+                         ? STATUS_STALE /* the log may have seemed shorter */
+                         : taker->read(taker->context, &source, &failed);
+        }
+        world_source_close(&source);
+        if (failed || status == STATUS_OK) {
+            return failed ? OUTCOME_FAILED : OUTCOME_OK;
+        }
+        if (has_new_checkpoint(node, before)) {
+            continue;
+        }
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: the disk of node %u does not give the world (%s); try "
+                            "another host, or a restore point: %s history %s",
+                            taker->what, node,
+                            survivors.reasons[node][0] != 0 ? survivors.reasons[node]
+                                                            : status_sentence(status),
+                            command_name(), cluster->shown);
+    }
+    char name[HOSTS_NODE_NAME_BYTES];
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s failed: node %u has overwritten what was being read; get the cluster's "
+                        "directory back with `admin recover`, or stop the node first: systemctl "
+                        "stop eidolon-%s",
+                        taker->what, node, hosts_node_name(cluster->id, node, name));
+}
+
 /* --- A restore point --- */
 
 /* From one disk. Sets `reason` if it returns TURN_FAILED. */
@@ -302,7 +373,7 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
     }
     bool absent[COMMAND_NODES_MAX + 1] = {false};
     if (node_identity_here() != 0) {
-        return node_identity_refuse(cluster, node_identity_here());
+        return take_on_host(cluster, taker, node_identity_here());
     }
     if (node_ops(cluster)->none_runs(cluster) || world_is_paused(cluster, absent)) {
         bool starts_over;

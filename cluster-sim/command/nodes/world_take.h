@@ -3,7 +3,7 @@
  * The current state is read from a temporary restore point (restore_point_hold.h); if none can be
  * taken, one node pins a checkpoint instead. Each block is authenticated. A follower's disk is read
  * first, to spare the leader; if that fails, the next. A stopped cluster's disks are read without
- * starting it. Works in the cluster's directory. */
+ * starting it. Works in the cluster's directory, or in a node's on its host with that disk alone. */
 #ifndef EIDOLON_COMMAND_WORLD_TAKE_H
 #define EIDOLON_COMMAND_WORLD_TAKE_H
 

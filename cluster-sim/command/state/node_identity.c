@@ -34,6 +34,6 @@ enum outcome node_identity_refuse(const struct cluster *cluster, unsigned node)
 {
     return outcome_fail(OUTCOME_FAILED,
                         "%s has node %u alone, on its host; all else of the cluster is done on the "
-                        "machine that made it; here: %s status %s",
+                        "machine that made it; here: %s status %s, or `node start` or `backup`",
                         cluster->shown, node, command_name(), cluster->shown);
 }

@@ -80,6 +80,50 @@ class Hosts(Site):
         self.done("node", "replace", "plant", b.address, e.address)
         self.assert_hosts(d, e, c)
 
+    def back_up_on(self, host, code, name, *options):
+        """Returns the file /ledger of a cluster that is restored from that backup."""
+        phrase = self.place / "phrase"
+        phrase.write_text("words of a test\n")
+        save = self.place / f"{name}.save"
+        self.assertExit(self.on_host(host, f"eidolon backup /var/lib/eidolon/* {save} "
+                                     f"--passphrase-file {phrase} {' '.join(options)}"), code)
+        cluster = lab.Cluster(str(self.place / name))
+        self.addCleanup(self.remove_cluster, cluster)
+        result = lab.eidolon("restore", save, cluster.directory, "--passphrase-file", phrase)
+        self.assertExit(result, OK)
+        cluster.start()
+        return cluster.command("shell", "--", "cat", "/ledger")
+
+    def test_root_on_the_host_starts_and_backs_up_without_the_directory(self):
+        a = self.add_host("a")
+        self.begin(a)
+        self.shell("plant", "echo old >/ledger")
+        self.done("history", "keep", "plant", "old")
+        self.shell("plant", "echo new >/ledger")
+        self.done("stop", "plant")
+        shutil.rmtree(self.place / "plant")
+        self.assertEqual(self.back_up_on(a, OK, "stopped"), "new\n")
+        self.assertEqual(self.back_up_on(a, OK, "past", "--at", "old"), "old\n")
+        self.assertExit(self.eidolon("admin", "recover", "plant", a.address), lab.NO_QUORUM,
+                        "node start")
+        self.assertExit(self.on_host(a, "eidolon node start /var/lib/eidolon/* 1"), OK)
+        self.done("admin", "recover", "plant", a.address)
+        self.shell("plant", "echo newer >>/ledger")
+        self.assertEqual(self.back_up_on(a, OK, "running"), "new\nnewer\n")
+
+    def test_root_on_the_only_surviving_host_saves_the_world(self):
+        a, b, c = map(self.add_host, "abc")
+        self.begin(a, b, c)
+        self.done("keys", "rotate", "plant")
+        self.power_off(a)
+        self.wait_state("plant", "degraded")
+        self.shell("plant", "echo precious >/ledger")  # the quorum needs c
+        self.power_off(b)
+        self.assertExit(self.on_host(c, "eidolon node start /var/lib/eidolon/* 1"), FAILED, "alone")
+        self.assertExit(self.eidolon("admin", "recover", "other", c.address), lab.NO_QUORUM,
+                        "eidolon backup")
+        self.assertEqual(self.back_up_on(c, lab.DEGRADED, "saved"), "precious\n")
+
     def test_renamed_host_is_replaced_and_comes_back_as_a_spare(self):
         a, b = map(self.add_host, "ab")
         self.begin(a)

@@ -110,7 +110,8 @@ static enum outcome submit_to_hosts(struct recovery *job)
             : outcome_fail(OUTCOME_NO_QUORUM, VERB
                            " refused: a quorum must be running, with release 0.14 or later; "
                            "run this again once it is; on each host, see: systemctl list-units "
-                           "'eidolon-*'");
+                           "'eidolon-*'; to start a stopped node there: eidolon node "
+                           "start " HOSTS_NODE_DIRECTORIES "/NAME NODE");
     FOR_EACH_NODE (node, reached.members) {
         roster_client_route(node, NULL);
         owner_client_free(clients[node]);

@@ -145,7 +145,9 @@ static enum outcome add_others(struct survey *survey, node_set failed)
         return outcome_fail(OUTCOME_NO_QUORUM,
                             "admin recover refused: it needs the keys of a majority of the nodes, "
                             "and got %u of %u; nothing was changed; bring more hosts back, or, as "
-                            "on bare metal, use another administrator's directory or a backup",
+                            "on bare metal, use another administrator's directory or a backup; to "
+                            "take one as root on a host: eidolon backup " HOSTS_NODE_DIRECTORIES
+                            "/NAME FILE",
                             node_set_count(survey->nodes), node_set_count(all));
     }
     return OUTCOME_OK;
