@@ -158,9 +158,14 @@ static const struct command cmd_world_renew = {
     .with = run_world_renew,
 };
 
+static const struct command_option recover_force_option = {
+    "--force", .help = "even if a restore point has data that the world lacks, as during an "
+                       "unfinished cold reboot"};
+
 static enum outcome run_recover(struct cluster *cluster, const struct arguments *arguments)
 {
-    return recover_cluster(cluster, arguments_has(arguments, &yes_option), migration_afresh);
+    return recover_cluster(cluster, arguments_has(arguments, &yes_option),
+                           arguments_has(arguments, &recover_force_option), migration_afresh);
 }
 
 static const struct command cmd_recover = {
@@ -168,8 +173,9 @@ static const struct command cmd_recover = {
     .form = "DIR [OPTIONS]",
     .summary = "recover a cluster that has lost most of its disks for good",
     .details = "The world resumes from the newest disk that is left. Later changes are lost, and "
-               "connections end. It is refused while a majority of the nodes have their disks.",
-    .options = {&yes_option},
+               "connections end. All restore points are deleted. It is refused while a majority "
+               "of the nodes have their disks.",
+    .options = {&yes_option, &recover_force_option},
     .example = "recover demo",
     .refresh = REFRESH_ALWAYS,
     .with = run_recover,

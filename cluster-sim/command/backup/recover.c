@@ -7,12 +7,14 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/backup/recover_next.h"
+#include "cluster-sim/command/backup/unfinished.h"
 #include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
+#include "cluster-sim/command/history/past.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -274,6 +276,73 @@ static enum outcome check_lost(const struct cluster *cluster)
         cluster->shown, nodes, command_name(), cluster->shown, command_name(), cluster->shown);
 }
 
+/* --- Restore points: the new disks have none --- */
+
+static bool is_on_a_disk(const struct cluster *cluster, unsigned point)
+{
+    static struct world_source source;
+    char reason[REASON_BYTES_MAX];
+    FOR_EACH_NODE (node, cluster->members) {
+        if (!recovery.absent[node] &&
+            world_source_of_restore_point(&source, cluster, node, point, reason) == STATUS_OK) {
+            world_source_close(&source);
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum outcome check_unfinished(const struct cluster *cluster, bool force)
+{
+    struct unfinished found;
+    const enum status read = unfinished_find(&recovery.source, 0, &found);
+    if (read != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "not recovered: the disk of node %u cannot be read (%s); try again",
+                            recovery.survivors.node, status_sentence(read));
+    }
+    if (found.point == 0) {
+        return OUTCOME_OK;
+    }
+    if (!force && is_on_a_disk(cluster, found.point)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "not recovered: %s is unfinished, so only restore point %u has all "
+                            "data, and `recover` would delete it; save it: %s backup %s FILE --at "
+                            "%u; then restore that, or recover the present world with --force",
+                            found.what, found.point, command_name(), cluster->shown, found.point);
+    }
+    progress("warning: %s is unfinished, so the world lacks data of restore point %u%s", found.what,
+             found.point, force ? "" : ", which no remaining disk has");
+    has_loss = true;
+    return OUTCOME_OK;
+}
+
+/* Scheduled ones can be many, and are only counted. */
+static void report_points(const struct cluster *cluster)
+{
+    static struct past past;
+    char text[PAST_TEXT_BYTES];
+    unsigned scheduled = 0;
+    past_take_list(&past, &recovery.source.points);
+    for (unsigned at = 0; at < past.count; at++) {
+        if (past.points[at].kind == MOMENT_SCHEDULED) {
+            scheduled++;
+        } else {
+            progress("to be deleted: %s", restore_point_text(&past.points[at], text));
+        }
+    }
+    if (scheduled > 0) {
+        progress("to be deleted: %u scheduled restore point%s", scheduled,
+                 scheduled == 1 ? "" : "s");
+    }
+    if (past.count > 0) {
+        progress("to save a restore point before `recover`: %s backup %s FILE --at MOMENT",
+                 command_name(), cluster->shown);
+    }
+}
+
+/* --- Consent --- */
+
 static void report(const struct cluster *cluster)
 {
     const struct world_survivors *survivors = &recovery.survivors;
@@ -357,7 +426,7 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
     recovery.source.interrupted = &interrupted;
     recovery.source.may_lose = true;
     enum outcome outcome = recover_make_next(cluster, &recovery);
-    has_loss = recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only;
+    has_loss |= recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only;
     if (outcome == OUTCOME_OK && recovery.source.lost_count > 0) {
         outcome = accept_loss(cluster, yes);
     }
@@ -417,7 +486,7 @@ static enum outcome start(struct cluster *cluster, start_without_world *migrate)
 }
 
 /* *begun: from here on the cluster is the new one. */
-static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
+static enum outcome recover(struct cluster *cluster, bool yes, bool force, bool *begun)
 {
     TRY(stop(cluster));
     TRY(cluster_lock(cluster)); /* nobody starts them until we are through */
@@ -429,9 +498,12 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
         return OUTCOME_OK;
     }
     TRY(check_lost(cluster));
+    TRY(check_unfinished(cluster, force));
     report(cluster);
+    report_points(cluster);
     if (!yes) {
-        TRY(ask(cluster, ""));
+        TRY(ask(cluster,
+                recovery.source.points.count > 0 ? ", and delete all restore points" : ""));
     }
     TRY(look_again(cluster));
     TRY(replace(cluster, yes));
@@ -439,7 +511,8 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool *begun)
     return OUTCOME_OK;
 }
 
-enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_world *migrate)
+enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
+                             start_without_world *migrate)
 {
     int lock = -1;
     bool begun = false;
@@ -461,7 +534,7 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, start_without_wo
     }
     TRY(swap_lock(cluster, &lock));
     deadline_catch_signals(&interrupted);
-    enum outcome outcome = recover(cluster, yes, &begun);
+    enum outcome outcome = recover(cluster, yes, force, &begun);
     world_source_close(&recovery.source);
     cluster_unlock(cluster);
     close(lock);

@@ -13,7 +13,8 @@
  * - Reachable nodes get a blank disk, and join.
  * - Unreachable nodes lose their identity, and join once they are deployed again.
  *
- * So no old disk can vote: it has the wrong key, and its node must rejoin (NO-AMNESIA).
+ * So no old disk can vote: it has the wrong key, and its node must rejoin (NO-AMNESIA). The new disks
+ * have no restore points, so it refuses while one holds data that the world lacks (unfinished.h).
  *
  * Recovery is atomic. Old disks stay unchanged until the new ones are complete and MIGRATION_SWITCH
  * (state/swap.h) is written. After a crash before that, `recover` starts over and `start` changes
@@ -26,10 +27,10 @@
 #include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* `yes`: do not ask. FAILED, reported: a majority may still exist, no disk is left, or the user
- * declined; what was running continues. Otherwise as lifecycle_start, but OK also without the lost
- * nodes, and DEGRADED if pages or the log were damaged on all disks. */
-MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes,
+/* `yes`: do not ask. `force`: also during an unfinished operation. FAILED, reported: a majority may
+ * still exist, no disk is left, or the user declined; what was running continues. Otherwise as
+ * lifecycle_start, but OK also without the lost nodes, and DEGRADED if the world lacks data. */
+MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
                                         start_without_world *migrate);
 
 #endif

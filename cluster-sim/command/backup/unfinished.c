@@ -20,13 +20,14 @@ enum outcome unfinished_check_cluster(const struct cluster *cluster)
     return point != 0 ? refuse(cluster, "a cold reboot", point) : OUTCOME_OK;
 }
 
-enum status unfinished_check_source(const struct cluster *cluster, struct world_source *source,
-                                    uint64_t point)
+enum status unfinished_find(struct world_source *source, uint64_t point, struct unfinished *found)
 {
     _Alignas(64) struct abi_notices page;
-    if (source->cold_point != 0 && (point == 0 || point > source->cold_point)) {
-        (void)refuse(cluster, "a cold reboot", source->cold_point);
-        return STATUS_REFUSED;
+    const unsigned cold_point = restore_point_of_cold_reboot(&source->points);
+    *found = (struct unfinished){.point = 0};
+    if (cold_point != 0 && (point == 0 || point > cold_point)) {
+        *found = (struct unfinished){"a cold reboot", cold_point};
+        return STATUS_OK;
     }
     const enum status status = world_source_read(
         source, (ABI_NOTICES_ADDRESS - ABI_WORLD_BASE) / ABI_PAGE_BYTES, (uint8_t *)&page);
@@ -37,9 +38,21 @@ enum status unfinished_check_source(const struct cluster *cluster, struct world_
         if (sscanf(text, "- objects lost_ms %*s point %9u upgrade %1u", &before, &is_upgrade) ==
                 2 &&
             before != 0 && (point == 0 || point > before)) {
-            (void)refuse(cluster, "`object upgrade`", before);
-            return STATUS_REFUSED;
+            *found = (struct unfinished){"`object upgrade`", before};
+            break;
         }
+    }
+    return status;
+}
+
+enum status unfinished_check_source(const struct cluster *cluster, struct world_source *source,
+                                    uint64_t point)
+{
+    struct unfinished found;
+    const enum status status = unfinished_find(source, point, &found);
+    if (found.point != 0) {
+        (void)refuse(cluster, found.what, found.point);
+        return STATUS_REFUSED;
     }
     return status;
 }

@@ -5,6 +5,16 @@
 
 #include "cluster-sim/command/nodes/world_source.h"
 
+struct unfinished {
+    const char *what; /* the operation, for a message */
+    unsigned point;   /* has the data that the world lacks; 0: nothing is unfinished */
+};
+
+/* Look into the world of `source`. `point`: as in struct world_taker. Reports nothing, and fails as
+ * world_source_read does. */
+MUST_CHECK enum status unfinished_find(struct world_source *source, uint64_t point,
+                                       struct unfinished *found);
+
 /* By the leader, before the present is taken: a cold reboot may end before its disk is read.
  * FAILED: reported. */
 MUST_CHECK enum outcome unfinished_check_cluster(const struct cluster *cluster);

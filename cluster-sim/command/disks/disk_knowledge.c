@@ -72,7 +72,7 @@ struct replay {
     struct store_file *file;
     struct page_view *pages;
     uint64_t digest;
-    uint32_t cold_point;
+    struct moment_list *points;
 };
 
 /* Begin again with the pinned image; with zeros if there is none. */
@@ -175,7 +175,7 @@ static enum status take_list(struct replay *replay, const struct log_view *view)
     if (status != STATUS_OK) {
         return status;
     }
-    replay->cold_point = restore_point_of_cold_reboot(&list);
+    *replay->points = list;
     return list.rewind.epoch > entry->epoch ? go_back(replay, &list.rewind) : STATUS_OK;
 }
 
@@ -207,8 +207,8 @@ enum status disk_knowledge_apply(struct disk_knowledge *knowledge, struct store_
                                  struct page_view *pages, struct world_record *record,
                                  uint64_t *digest)
 {
-    struct replay replay = {.file = file, .pages = pages};
-    replay.cold_point = restore_point_of_cold_reboot(store_moments(store_file_store(file)));
+    struct replay replay = {.file = file, .pages = pages, .points = &knowledge->points};
+    knowledge->points = *store_moments(store_file_store(file));
     rebase(&replay);
     enum status status = apply_log(&replay, knowledge->log);
     if (status != STATUS_OK || replay.record.life == WORLD_LIFE_NONE) {
@@ -217,6 +217,5 @@ enum status disk_knowledge_apply(struct disk_knowledge *knowledge, struct store_
     page_view_sort(pages);
     *record = replay.record;
     *digest = replay.digest;
-    knowledge->cold_point = replay.cold_point;
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "include/disk_format.h"
+#include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 
 /* The log with the higher last term, then the higher last index, is more up to date. The most
@@ -16,7 +17,8 @@ struct disk_knowledge {
     uint64_t term, index;
     uint64_t raft_id;      /* whose disk it is */
     bool may_lack_entries; /* bad sectors may hide the end of its log */
-    uint32_t cold_point;   /* after disk_knowledge_apply: see restore_point_of_cold_reboot */
+    /* The restore points at the end of the log, after disk_knowledge_apply. */
+    struct moment_list points;
 };
 
 /* CORRUPT, IO_ERROR, NO_MEMORY; `reason` says what was found. */

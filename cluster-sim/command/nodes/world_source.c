@@ -52,8 +52,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         source->record = checkpoint->record;
         source->digest = checkpoint->digest;
         source->retention = store_moments(store_file_store(source->file))->retention;
-        source->cold_point =
-            restore_point_of_cold_reboot(store_moments(store_file_store(source->file)));
+        source->points = *store_moments(store_file_store(source->file));
         source->pages = (struct page_view){.pages_max = store_file_machine(source->file)->pages_max,
                                            .sums = store_file_pinned_sums(source->file)};
     }
@@ -370,7 +369,7 @@ static enum status apply(struct world_source *source, struct candidate *candidat
     if (knowledge->log != NULL) {
         status =
             disk_knowledge_apply(knowledge, source->file, pages, &source->record, &source->digest);
-        source->cold_point = knowledge->cold_point;
+        source->points = knowledge->points;
         page_rescue_note_log(source->rescue, knowledge, source->digest);
     }
     status = status == STATUS_OK ? page_view_settle(pages) : status;

@@ -26,7 +26,7 @@ struct world_source {
     struct world_record record;
     uint64_t digest;
     struct retention retention; /* zeros: the default */
-    uint32_t cold_point;        /* by this disk: see restore_point_of_cold_reboot */
+    struct moment_list points;  /* the restore points that this disk lists */
     uint64_t term;              /* stopped cluster: the Raft term of the last entry on disk */
     uint64_t restore_point_ms;  /* when the restore point was taken, since 1970; else 0 */
     uint64_t keep_ms;           /* when to refresh the pin on the checkpoint */

@@ -236,6 +236,24 @@ class Interrupted(VaultCase):
         self.add(cluster)
         cluster.wait_ok()
 
+    def test_recover_keeps_the_restore_point_that_has_the_files(self):
+        cluster = self.cluster(nodes=3, system="small")
+        cluster.command("shell", "--", "sh", "-c", "echo precious >/ledger")
+        self.kill_at(cluster, "into a fresh Linux layer")
+        point = self.assert_unfinished(cluster)
+        survivor = cluster.wait_host()
+        cluster.kill_all()
+        for node in {1, 2, 3} - {survivor}:
+            cluster.lose_disk(node)
+        cluster.start_node(survivor)
+        self.assertExit(cluster.try_command("recover", "--yes"), FAILED,
+                        "cold reboot is unfinished", f"--at {point}")
+        self.add(cluster, "--at", point)
+        self.assertEqual(self.restored("vault").command("shell", "--", "cat", "/ledger"),
+                         "precious\n")
+        self.assertExit(cluster.try_command("recover", "--yes", "--force"), DEGRADED,
+                        f"lacks data of restore point {point}")
+
     def test_no_acknowledged_write_is_lost_through_interruptions(self):
         cluster, acknowledged = self.cluster(nodes=3, system="small"), []
         cluster.execute(LEDGER + "root.things = [1, 2]")

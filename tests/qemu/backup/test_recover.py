@@ -47,6 +47,8 @@ class Recover(TestCase):
     def test_world_goes_on_from_the_one_disk_that_is_left(self):
         keys, address = self.keys(), self.lost.attach_address()
         self.recover(FAILED, "needs no recovery", "leads a majority")
+        self.lost.command("history", "keep", "precious")
+        self.write_through(3, "root.later = 1")
         self.lose(1)
         self.recover(FAILED, "nodes 2, 3", "start")
         self.lost.lose_disk(2)
@@ -61,7 +63,8 @@ class Recover(TestCase):
         self.assertIn(f"recover {self.lost.directory}", status.stdout)
         self.assertNotIn("by itself", status.stdout)
 
-        self.recover(FAILED, "node 2 is lost", "ago", "--yes", options=())  # nobody answers
+        self.recover(FAILED, "node 2 is lost", "ago", "(precious)", "--at", "--yes",
+                     options=())  # nobody answers
         self.assertNotIn(None, [node["pid"] for node in self.lost.status()["nodes"]])
 
         self.recover(OK, "node 3 is the source")

@@ -239,7 +239,7 @@ ARGUMENTS = {
     "migrate": {"--bridge": "DIR --bridge a/b => a/b",
                 "--delete-old": "DIR --delete-old => no disks from before",
                 **place_options("DIR", "DIR --delete-old --accel tcg => leave --accel out")},
-    "recover": {"--yes": "recover the_one_disk"},
+    "recover": {"--yes": "recover the_one_disk", "--force": "cold_reboot recover_keeps"},
     "capture": {"FILE.pcap": "DIR DIR/cluster => own files",
                 "--stop": "every_command capture_records"},
     "port": {},
