@@ -8,11 +8,6 @@
 #include "replicate/agent/member.h"
 #include "replicate/agent/roster.h"
 
-void builtin_update_checksum(struct boot_config *config)
-{
-    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
-}
-
 /* The network settings with the request's VLAN. False: the request was refused. */
 static bool accept_vlan(struct builtin_agent *agent, struct builtin_request *request,
                         struct boot_network *network)
@@ -44,9 +39,9 @@ void builtin_serve_set_vlan(struct builtin_agent *agent, struct builtin_request 
 {
     struct boot_network network;
     if (accept_vlan(agent, request, &network)) {
-        network.checksum = boot_network_checksum(&network);
-        memcpy(builtin_settings_edit(agent)->module.data + BOOT_NETWORK_OFFSET, &network,
-               sizeof network);
+        struct boot_owner_module *module = &builtin_settings_edit(agent)->module.parts;
+        module->network = network;
+        member_update_checksums(module);
         builtin_settings_save(agent, request, builtin_reply_ok);
     }
 }
@@ -84,10 +79,10 @@ void builtin_serve_set_time_server(struct builtin_agent *agent, struct builtin_r
                             "a time server is ADDRESS:PORT with a unicast IPv4 address, or none");
         return;
     }
-    struct boot_config *config = &builtin_settings_edit(agent)->module.config;
-    memcpy(config->time_server, address, sizeof config->time_server);
-    memcpy(config->time_server_port, &port, sizeof config->time_server_port);
-    builtin_update_checksum(config);
+    struct boot_owner_module *module = &builtin_settings_edit(agent)->module.parts;
+    memcpy(module->config.time_server, address, sizeof address);
+    memcpy(module->config.time_server_port, &port, sizeof port);
+    member_update_checksums(module);
     builtin_settings_save(agent, request, apply_time_server);
 }
 

@@ -23,8 +23,6 @@ builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,
 /* configuration.c */
 builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has_keys,
     builtin_serve_set_time_server, builtin_serve_settings, builtin_serve_configure;
-/* Call after a change to `config`. */
-void builtin_update_checksum(struct boot_config *config);
 
 /* sizes.c */
 builtin_step builtin_serve_resize, builtin_serve_set_sizes, builtin_serve_check_sizes,

@@ -15,9 +15,17 @@ static void derive_key(const uint8_t seed[KEY_BYTES], uint8_t key[KEY_BYTES])
     identity_wipe(&identity);
 }
 
-static void update_checksum(struct boot_config *config)
+uint64_t member_config_checksum(const struct boot_config *config)
 {
-    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+    return hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
+}
+
+void member_update_checksums(struct boot_owner_module *module)
+{
+    module->config.checksum = member_config_checksum(&module->config);
+    if (module->network.magic != 0) {
+        module->network.checksum = boot_network_checksum(&module->network);
+    }
 }
 
 /* --- Rosters --- */
@@ -97,7 +105,7 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
         memmove(config->node_addresses[at], config->node_addresses[0], 4);
         config->node_addresses[at][3] += (uint8_t)at;
     }
-    update_checksum(config);
+    config->checksum = member_config_checksum(config);
     return true;
 }
 
@@ -197,9 +205,8 @@ enum status member_configure(const char *base64, const struct agent_settings *no
     if (status == STATUS_OK) {
         *machine = (struct member_machine){wanted->memory_mib, wanted->cores_limit};
         memcpy(module->config.world_address, wanted->world_address, sizeof wanted->world_address);
-        update_checksum(&module->config);
         module->network = wanted->network;
-        module->network.checksum = boot_network_checksum(&module->network);
+        member_update_checksums(module);
         if (!sodium_is_zero(wanted->next_seed, KEY_BYTES)) {
             add_seed(seeds, wanted->next_seed);
         }

@@ -12,6 +12,11 @@
 
 #define MEMBER_REMOVED "it was removed from the cluster, or replaced"
 
+uint64_t member_config_checksum(const struct boot_config *config);
+
+/* Call after a change to the configuration or the network. */
+void member_update_checksums(struct boot_owner_module *module);
+
 /* The roster in force. */
 void member_head(const struct boot_owner_module *module, const struct roster *roster,
                  struct roster_head *head);

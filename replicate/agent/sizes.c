@@ -8,6 +8,7 @@
 #include "replicate/agent/bundle.h"
 #include "replicate/agent/erase.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 
 struct sizes {
     unsigned world_mib, program_mib, memory_mib, disk_mib, cores;
@@ -139,7 +140,7 @@ static void set_sizes(struct builtin_agent *agent, struct builtin_request *reque
     module->config.world_memory_bytes = bytes_of(sizes->world_mib);
     memcpy(module->config.program_mib, &sizes->program_mib, sizeof module->config.program_mib);
     boot_config_set_cores(&module->config, sizes->cores);
-    builtin_update_checksum(&module->config);
+    module->config.checksum = member_config_checksum(&module->config);
     owner.disk_mib = sizes->disk_mib;
     owner.checksum = boot_owner_checksum(&owner);
     memcpy(module->data + BOOT_OWNER_OFFSET, &owner, sizeof owner);

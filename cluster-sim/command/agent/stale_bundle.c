@@ -6,18 +6,8 @@
 
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/node_module.h"
-#include "include/hash64.h"
 #include "replicate/agent/member.h"
-
-/* False: it is missing or damaged. */
-static bool read_boot(const char *path, struct boot_config *boot)
-{
-    return disk_read_boot_configuration(path, boot) == 0 &&
-           boot->checksum ==
-               hash64(BOOT_CONFIG_MAGIC, boot, offsetof(struct boot_config, checksum));
-}
 
 static bool has_same_key(const struct boot_config *one, const struct boot_config *other)
 {
@@ -28,10 +18,10 @@ static bool has_same_key(const struct boot_config *one, const struct boot_config
 static bool is_waiting(unsigned node, const struct boot_config *offered)
 {
     char file[NODE_PATH_BYTES], path[NODE_PATH_BYTES + sizeof NODE_DIRECTORY_NEXT];
-    struct boot_config next;
+    struct node_module next;
     (void)snprintf(path, sizeof path, NODE_DIRECTORY_NEXT "/%s",
                    node_path(file, node, "boot.conf"));
-    const bool waits = read_boot(path, &next) && has_same_key(&next, offered);
+    const bool waits = node_module_load(path, &next) == 0 && has_same_key(&next.parts.config, offered);
     explicit_bzero(&next, sizeof next);
     return waits;
 }

@@ -13,14 +13,15 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/node_module.h"
 #include "cluster-sim/command/state/placement.h"
 #include "crypto/identity.h"
 #include "crypto/random.h"
 #include "crypto/seal.h"
 #include "include/boot_config.h"
 #include "include/disk_format.h"
-#include "include/hash64.h"
 #include "replicate/agent/arguments.h"
+#include "replicate/agent/member.h"
 
 int secrets_draw_bytes(void *buffer, size_t bytes)
 {
@@ -102,50 +103,18 @@ int secrets_draw(struct cluster_secrets *secrets, node_set nodes)
     return 0;
 }
 
-/* All that the loader gives to a node, in this order. */
-struct boot_module {
-    struct boot_config config;
-    struct boot_ssh ssh;
-    struct boot_network network; /* left out if it is zeros */
-    struct roster roster;        /* likewise */
-};
-
-static_assert(offsetof(struct boot_module, network) == BOOT_NETWORK_OFFSET, "no gaps");
-
-static int write_boot_module(const char *path, struct boot_module *module)
+static int write_boot_module(const char *path, struct node_module *module)
 {
-    size_t bytes = offsetof(struct boot_module, network);
-    if (module->network.magic != 0) {
-        module->network.checksum = boot_network_checksum(&module->network);
-        bytes += sizeof module->network;
-    }
-    const struct file_part parts[] = {{module, bytes}, {&module->roster, sizeof module->roster}};
-    int error = file_write_parts(path, parts, module->roster.head.magic != 0 ? 2 : 1);
+    const int error = node_module_store(path, module);
     explicit_bzero(module, sizeof *module);
     return error;
 }
 
-/* As far as the file goes; the rest is zeros. */
-static int read_boot_module(const char *path, struct boot_module *module)
+/* Also a damaged one, as far as it goes. */
+static int read_boot_module(const char *path, struct node_module *module)
 {
-    char content[COMMAND_SMALL_FILE_BYTES_MAX];
-    size_t bytes = 0;
-    int error = file_read(path, content, sizeof content, &bytes);
-    *module = (struct boot_module){.config = {.magic = 0}};
-    if (error == 0 && bytes < sizeof module->config) {
-        error = EINVAL;
-    }
-    if (error == 0) {
-        memcpy(&module->config, content, sizeof module->config);
-        const size_t parts_bytes = roster_module_offset(bytes);
-        memcpy(&module->roster, content + parts_bytes, bytes - parts_bytes);
-        enum status ssh = boot_ssh_find(content, parts_bytes, &module->ssh);
-        enum status network = boot_network_find(content, parts_bytes, &module->network);
-        (void)ssh; /* without: zeros */
-        (void)network;
-    }
-    explicit_bzero(content, sizeof content);
-    return error;
+    const int error = node_module_load(path, module);
+    return error == EINVAL && module->parts.config.magic != 0 ? 0 : error;
 }
 
 static void put_sizes(struct boot_config *config, const struct cluster *cluster)
@@ -200,8 +169,7 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
     if (secrets->roster != NULL) {
         put_members(&config, cluster, &secrets->roster->head);
     }
-    config.checksum = hash64(BOOT_CONFIG_MAGIC, &config, offsetof(struct boot_config, checksum));
-    struct boot_module module = {.config = config, .ssh = secrets->ssh, .network = secrets->network};
+    struct node_module module = {.parts = {.config = config, .ssh = secrets->ssh, .network = secrets->network}};
     if (secrets->roster != NULL) {
         module.roster = *secrets->roster;
     }
@@ -212,17 +180,15 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
 int disk_copy_boot_configuration(const struct cluster *cluster, const char *from, const char *path,
                                  uint64_t history, uint8_t sealing_key[32])
 {
-    struct boot_module module;
-    struct boot_config *config = &module.config;
+    struct node_module module;
+    struct boot_config *config = &module.parts.config;
     int error = read_boot_module(from, &module);
     if (error == 0) {
         memcpy(sealing_key, config->sealing_key, sizeof config->sealing_key);
         put_sizes(config, cluster);
         config->world_program = (uint8_t)cluster->world_program;
-        config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
-        module.network.history = history != 0 ? history : module.network.history;
-        error = module.ssh.magic != 0 ? write_boot_module(path, &module)
-                                      : file_write(path, config, sizeof *config);
+        module.parts.network.history = history != 0 ? history : module.parts.network.history;
+        error = write_boot_module(path, &module);
     }
     explicit_bzero(&module, sizeof module);
     return error;
@@ -231,8 +197,8 @@ int disk_copy_boot_configuration(const struct cluster *cluster, const char *from
 int disk_write_member(const struct cluster *cluster, const struct disk_member_keys *keys,
                       unsigned node, const char *from, const char *path)
 {
-    struct boot_module module;
-    struct boot_config *config = &module.config;
+    struct node_module module;
+    struct boot_config *config = &module.parts.config;
     const int error = read_boot_module(from, &module);
     if (error != 0) {
         return error;
@@ -243,15 +209,14 @@ int disk_write_member(const struct cluster *cluster, const struct disk_member_ke
     config->node_number = node;
     memcpy(config->identity_seed, keys->seed, sizeof config->identity_seed);
     put_members(config, cluster, &keys->roster->head);
-    config->checksum = hash64(BOOT_CONFIG_MAGIC, config, offsetof(struct boot_config, checksum));
-    module.ssh = *keys->ssh;
+    module.parts.ssh = *keys->ssh;
     module.roster = *keys->roster;
     return write_boot_module(path, &module);
 }
 
 int disk_read_roster(const char *path, struct roster *roster)
 {
-    struct boot_module module;
+    struct node_module module;
     const int error = read_boot_module(path, &module);
     *roster = module.roster;
     explicit_bzero(&module, sizeof module);
@@ -260,22 +225,22 @@ int disk_read_roster(const char *path, struct roster *roster)
 
 int disk_write_history(const char *path, const struct boot_network *drawn)
 {
-    struct boot_module module;
+    struct node_module module;
     int error = read_boot_module(path, &module);
-    module.network = module.network.magic != 0 ? module.network : *drawn;
-    module.network.history = drawn->history;
-    error = error != 0 ? error : module.ssh.magic == 0 ? EINVAL : write_boot_module(path, &module);
+    module.parts.network = module.parts.network.magic != 0 ? module.parts.network : *drawn;
+    module.parts.network.history = drawn->history;
+    error = error != 0 ? error : module.parts.ssh.magic == 0 ? EINVAL : write_boot_module(path, &module);
     explicit_bzero(&module, sizeof module);
     return error;
 }
 
 int disk_write_vlan(const char *path, const struct vlan *vlan)
 {
-    struct boot_module module;
+    struct node_module module;
     int error = read_boot_module(path, &module);
-    module.network.vlan = *vlan;
+    module.parts.network.vlan = *vlan;
     if (error == 0) {
-        error = module.network.magic == 0 ? EINVAL : write_boot_module(path, &module);
+        error = module.parts.network.magic == 0 ? EINVAL : write_boot_module(path, &module);
     }
     explicit_bzero(&module, sizeof module);
     return error;
@@ -283,30 +248,24 @@ int disk_write_vlan(const char *path, const struct vlan *vlan)
 
 int disk_read_history(const char *path, uint64_t *history)
 {
-    struct boot_module module;
+    struct node_module module;
     int error = read_boot_module(path, &module);
-    *history = module.network.history;
+    *history = module.parts.network.history;
     explicit_bzero(&module, sizeof module);
     return error;
 }
 
 enum status disk_read_ssh(const char *path, struct boot_ssh *ssh)
 {
-    char content[COMMAND_SMALL_FILE_BYTES_MAX];
-    size_t bytes;
-    enum status status = file_read(path, content, sizeof content, &bytes) == 0
-                             ? boot_ssh_find(content, roster_module_offset(bytes), ssh)
-                             : STATUS_IO_ERROR;
-    explicit_bzero(content, sizeof content);
-    return status;
+    return node_module_load_ssh(path, ssh);
 }
 
 int disk_write_ssh(const char *path, const struct boot_ssh *ssh)
 {
-    struct boot_module module;
+    struct node_module module;
     int error = read_boot_module(path, &module);
     if (error == 0) {
-        module.ssh = *ssh;
+        module.parts.ssh = *ssh;
         error = write_boot_module(path, &module);
     }
     return error;
@@ -314,16 +273,10 @@ int disk_write_ssh(const char *path, const struct boot_ssh *ssh)
 
 int disk_read_boot_configuration(const char *path, struct boot_config *config)
 {
-    char content[COMMAND_SMALL_FILE_BYTES_MAX];
-    size_t bytes = 0;
-    int error = file_read(path, content, sizeof content, &bytes);
-    if (error == 0 && bytes < sizeof *config) {
-        error = EINVAL;
-    }
-    if (error == 0) {
-        memcpy(config, content, sizeof *config);
-    }
-    explicit_bzero(content, sizeof content);
+    struct node_module module;
+    const int error = read_boot_module(path, &module);
+    *config = module.parts.config;
+    explicit_bzero(&module, sizeof module);
     return error;
 }
 
@@ -342,29 +295,20 @@ int disk_read_key_digest(unsigned node, char digest[DISK_KEY_DIGEST_DIGITS + 1])
 
 const char *disk_check_boot_configuration(const struct cluster *cluster, unsigned node, const char *path)
 {
-    static char content[COMMAND_SMALL_FILE_BYTES_MAX];
-    struct boot_config config;
-    size_t bytes;
-    int error = file_read(path, content, sizeof content, &bytes);
-    if (error != 0) {
-        return strerror(error);
-    }
+    struct node_module module;
+    const struct boot_config *config = &module.parts.config;
+    const int error = node_module_load(path, &module);
     const char *wrong = NULL;
-    if (bytes < sizeof config) {
-        wrong = "it has the wrong size";
-    } else {
-        memcpy(&config, content, sizeof config);
-        if (config.magic != BOOT_CONFIG_MAGIC || config.version != BOOT_CONFIG_VERSION ||
-            config.checksum != hash64(BOOT_CONFIG_MAGIC, &config, offsetof(struct boot_config, checksum))) {
-            wrong = "it is damaged";
-        } else if (memcmp(config.cluster_id, cluster->id, CLUSTER_ID_BYTES) != 0 || config.node_number != node) {
-            wrong = "it belongs to another cluster or node";
-        } else if (sodium_is_zero(config.identity_seed, sizeof config.identity_seed)) {
-            wrong = "the node's key is not known here (`node replace` gives it a new one)";
-        }
+    if (error != 0 && error != EINVAL) {
+        wrong = strerror(error);
+    } else if (config->checksum != member_config_checksum(config) || config->magic != BOOT_CONFIG_MAGIC || config->version != BOOT_CONFIG_VERSION) {
+        wrong = "it is damaged";
+    } else if (memcmp(config->cluster_id, cluster->id, CLUSTER_ID_BYTES) != 0 || config->node_number != node) {
+        wrong = "it belongs to another cluster or node";
+    } else if (sodium_is_zero(config->identity_seed, sizeof config->identity_seed)) {
+        wrong = "the node's key is not known here (`node replace` gives it a new one)";
     }
-    explicit_bzero(content, sizeof content);
-    explicit_bzero(&config, sizeof config);
+    explicit_bzero(&module, sizeof module);
     return wrong;
 }
 

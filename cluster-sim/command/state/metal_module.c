@@ -7,29 +7,21 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/node_module.h"
 #include "cluster-sim/command/state/placement.h"
 
 /* Returns NULL, or what is wrong with the file. */
-static const char *read_file(const char *path, struct metal_module *module, struct roster *roster)
+static const char *read_file(unsigned node, bool has_host, struct metal_module *module,
+                             struct roster *roster)
 {
-    char content[COMMAND_SMALL_FILE_BYTES_MAX];
-    size_t bytes = 0;
-    const int error = file_read(path, content, sizeof content, &bytes);
-    const size_t offset = roster_module_offset(bytes);
-    memcpy(roster, content + offset, bytes - offset);
-    module->bytes = offset < BOOT_OWNER_OFFSET ? offset : BOOT_OWNER_OFFSET;
-    memcpy(&module->content, content, module->bytes);
-    explicit_bzero(content, sizeof content);
-    return error == 0 ? NULL : strerror(error);
-}
-
-static bool is_complete(const struct metal_module *module)
-{
-    struct boot_ssh ssh;
-    struct boot_network network;
-    const bool has_ssh = boot_ssh_find(&module->content, module->bytes, &ssh) == STATUS_OK;
-    explicit_bzero(&ssh, sizeof ssh);
-    return has_ssh && boot_network_find(&module->content, module->bytes, &network) == STATUS_OK;
+    struct node_module file;
+    const bool is_whole =
+        node_module_read(node, &file) == 0 && (!has_host || file.parts.network.magic != 0);
+    module->content = file.parts;
+    module->bytes = node_module_parts_bytes(&file);
+    *roster = file.roster;
+    explicit_bzero(&file, sizeof file);
+    return is_whole ? NULL : "it is damaged";
 }
 
 const char *metal_module_resolve(const struct hosts *hosts, const char *host, uint8_t address[4])
@@ -84,10 +76,7 @@ enum outcome metal_module_make(const struct cluster *cluster, unsigned node,
     const char *wrong =
         disk_check_boot_configuration(cluster, node, node_path(path, node, "boot.conf"));
     if (wrong == NULL) {
-        wrong = read_file(path, module, &roster);
-    }
-    if (wrong == NULL && host != NULL && !is_complete(module)) {
-        wrong = "it is damaged";
+        wrong = read_file(node, host != NULL, module, &roster);
     }
     if (wrong != NULL) {
         explicit_bzero(module, sizeof *module);

@@ -3,6 +3,7 @@
 #include "include/agent.h"
 #include "include/management.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 #include "tests/unit/replicate/agent_test.h"
 
 static_assert(BUILTIN_MEMORY_MIB_MIN >= COMMAND_NODE_MEMORY_MIB_KERNEL +
@@ -305,7 +306,7 @@ static void test_sizes_never_erase_the_only_copy(void **state)
 {
     (void)state;
     fake.module.config.node_count = 1;
-    builtin_update_checksum(&fake.module.config);
+    member_update_checksums(&fake.module);
     fake_agent_boot(&fake);
     expect("agent stop", "ok\n");
     expect("agent set-sizes 64 0 256 1024", "only copy");

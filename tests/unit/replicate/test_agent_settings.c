@@ -1,5 +1,6 @@
 /* The built-in agent's settings: power cuts, damage, and other boot media. */
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 #include "tests/unit/replicate/agent_test.h"
 
 static const char *set_vlan(unsigned id)
@@ -110,7 +111,7 @@ static void test_settings_new_medium_replaces_only_the_module(void **state)
     set_vlan(1);
     expect("agent stop", "ok\n");
     fake.module.config.heartbeat_ms = 20;
-    builtin_update_checksum(&fake.module.config);
+    member_update_checksums(&fake.module);
     assert_int_equal(vlan_after_power_cycle(FAKE_AGENT_DROP_ALL), 0);
     assert_false(fake.node_runs);
 }
@@ -124,7 +125,7 @@ static void test_settings_of_an_installed_node_outlast_an_iso(void **state)
     set_vlan(1);
     for (unsigned boot = 0; boot < 2; boot++) {
         fake.module.config.heartbeat_ms ^= 1;
-        builtin_update_checksum(&fake.module.config);
+        member_update_checksums(&fake.module);
         assert_int_equal(vlan_after_power_cycle(FAKE_AGENT_DROP_ALL), 1);
         expect("agent backup", "ok\n");
     }
@@ -135,7 +136,7 @@ static void test_settings_of_another_node_count_as_empty(void **state)
     (void)state;
     expect("agent stop", "ok\n");
     fake.module.config.identity_seed[0] ^= 1;
-    builtin_update_checksum(&fake.module.config);
+    member_update_checksums(&fake.module);
     fake_agent_boot(&fake);
     assert_true(fake.node_runs);
     expect("agent log 0", "log next 0 end 1\n");
