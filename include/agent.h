@@ -13,6 +13,7 @@
  *   agent stop        stop the node gracefully; it stays down, even if the host reboots
  *   agent leave       the same, after a leadership transfer; replies when the node is down, at
  *                     most a little after COMMAND_LEAVE_MS
+ *   agent drain       as `leave`, with AGENT_DRAINED as the reason (since release 0.16)
  *   agent kill        stop it as a power failure would
  *   agent log FROM    a chunk of the node's log at offset FROM: `log next N end 0|1` and, unless
  *                     it is empty, `data BASE64`. N: the next offset; end 1: no more data yet
@@ -23,7 +24,7 @@
  *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more
  *   agent monitor HEX|none
  *                     replace the monitor's public key (Ed25519). It may send `status`,
- *                     `roster get`, `agent status`, `agent events` and `agent log`.
+ *                     `roster get`, and `agent status`, `events`, `log` and `operation`.
  *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
  *   agent lease NODE, agent release NODE
  *                     hosts only, since release 0.14: reserve the right to drain NODE for
@@ -58,10 +59,20 @@
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h; since release 0.9)
- *   agent settings    `data BASE64`: a struct agent_settings (since release 0.14)
+ *   agent settings [all]
+ *                     `data BASE64`: a struct agent_settings. Without `all` (since release 0.16)
+ *                     in its short form (since release 0.14)
  *   agent configure BASE64
  *                     apply a struct agent_change (include/agent_settings.h) to the node's next
- *                     start. `error STALE`: the settings have changed, or are newer
+ *                     start; both halves may have the short form.
+ *                     `error STALE`: the settings have changed, or are newer
+ *   agent operation   `lease left_ms N` and `data BASE64`: a struct agent_operation
+ *                     (include/agent_operation.h; since release 0.16)
+ *   agent operation set BASE64
+ *                     store such a record, and renew the lease. `error STALE`: the agent has one
+ *                     that is later than its `previous`
+ *   agent operation renew
+ *                     the record's holder runs for OPERATION_LEASE_MS more; kept in RAM
  *   agent kernel FROM BASE64
  *                     upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX
@@ -126,6 +137,8 @@
 
 /* Longer than a switchover and a graceful stop together. */
 #define AGENT_LEASE_S 120
+
+#define AGENT_DRAINED "stopped by `eidolon host drain`"
 
 /* The size of a log chunk. In base64 and with its header line, it fits one reply. */
 #define AGENT_LOG_PIECE_BYTES 11520

@@ -1,5 +1,9 @@
 /* The record of `agent settings` and `agent configure` (include/agent.h): what a node gets at its
- * next start. Fixed size, little-endian. */
+ * next start. Fixed size, little-endian.
+ *
+ * The world's address, the network, the timers and the time server are *shared*: all nodes have the
+ * same. `network.revision` orders their changes, and those of the sizes. It is part of the boot
+ * configuration, so bundles and boot media carry it too. */
 #ifndef EIDOLON_AGENT_SETTINGS_H
 #define EIDOLON_AGENT_SETTINGS_H
 
@@ -8,20 +12,32 @@
 
 #include "include/boot_network.h"
 
+struct time_server {
+    uint8_t address[4];
+    uint16_t port; /* 0: there is none */
+};
+
 struct agent_settings {
     /* These cannot be configured. */
     uint32_t world_mib, program_mib, disk_mib, cores;
-    uint16_t needs_restart; /* 1: the node runs with another network, memory or limit */
+    uint16_t needs_restart; /* 1: the node runs with other settings */
     uint16_t host_cores;    /* 0 on bare metal */
     uint8_t key[32];        /* the node's public key */
 
     uint32_t memory_mib;  /* 0 on bare metal */
     uint32_t cores_limit; /* 0: none, as always on bare metal */
     uint8_t world_address[4];
-    struct boot_network network; /* a change needs a higher `revision` */
+    struct boot_network network; /* a change of shared settings needs a higher `revision` */
     /* Reads as zeros, which change nothing. The agent stores it. Once a committed roster has its
      * key, the agent takes that identity, and restarts the node with the same disk. */
     uint8_t next_seed[32];
+
+    /* Since release 0.16; the short form ends before these. As in struct boot_config. */
+    uint32_t heartbeat_ms; /* 0: it was read in the short form */
+    uint32_t election_timeout_ms;
+    uint16_t timers_fixed;
+    struct time_server time_server;
+    uint8_t reserved[80];
 };
 
 /* The seeds that an agent has stored, the latest first; the rest is zeros. Each administrator may
@@ -36,6 +52,9 @@ struct agent_change {
     struct agent_settings read, wanted;
 };
 
-static_assert(sizeof(struct agent_settings) == 160, "layout of the agent's protocol");
+enum { AGENT_SETTINGS_SHORT_BYTES = 160 };
+
+static_assert(offsetof(struct agent_settings, heartbeat_ms) == AGENT_SETTINGS_SHORT_BYTES, "short");
+static_assert(sizeof(struct agent_settings) == 256, "layout of the agent's protocol");
 
 #endif

@@ -47,6 +47,7 @@ enum condition_kind {
     CONDITION_MEMORY_ERRORS,
     CONDITION_DIGEST_MISMATCH,
     CONDITION_WORLD_BLOCKED,
+    CONDITION_OPERATION_ABANDONED,
     CONDITION_KINDS,
 };
 
@@ -149,6 +150,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
         {"world-blocked", EVENT_DISK, true,
          "save all the rest: eidolon backup DIR FILE; then roll back: eidolon rewind DIR MOMENT; "
          "or continue without the lost pages: eidolon restore FILE NEW_DIR"},
+    [CONDITION_OPERATION_ABANDONED] = {"operation-abandoned", EVENT_NODE, true,
+                                       "until then other changes are refused, but no repair is"},
 };
 
 #endif

@@ -92,11 +92,18 @@ static struct agent_settings settings_of(const struct builtin_agent *agent)
     struct agent_settings settings = member_settings(&agent->settings.module.parts);
     settings.disk_mib = agent->settings.module.parts.owner.disk_mib;
     settings.needs_restart =
-        agent->node == BUILTIN_NODE_RUNNING && !member_has_same_network(&settings, &booted);
+        agent->node == BUILTIN_NODE_RUNNING && member_needs_restart(&settings, &booted);
     return settings;
 }
 
 void builtin_serve_settings(struct builtin_agent *agent, struct builtin_request *request)
+{
+    const struct agent_settings settings = settings_of(agent);
+    builtin_add_base64(agent, &settings, AGENT_SETTINGS_SHORT_BYTES);
+    builtin_reply_ok(agent, request);
+}
+
+void builtin_serve_all_settings(struct builtin_agent *agent, struct builtin_request *request)
 {
     const struct agent_settings settings = settings_of(agent);
     builtin_add_base64(agent, &settings, sizeof settings);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/agent.h"
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/agent/bundle.h"
@@ -191,12 +192,14 @@ void builtin_serve_kill(struct builtin_agent *agent, struct builtin_request *req
     stop(agent, request, "killed by `eidolon node kill`");
 }
 
-/* `position`: the deadline. */
+/* `position`: the deadline. `count`: 1 for a drain. */
 static void await_switchover(struct builtin_agent *agent, struct builtin_request *request)
 {
     if (agent->node == BUILTIN_NODE_RUNNING && builtin_now_ns(agent) < request->position &&
         builtin_node_answers(agent, "leave", "left 0\n")) {
         builtin_wait(agent, BUILTIN_POLL_MS, await_switchover);
+    } else if (request->count != 0) {
+        stop(agent, request, AGENT_DRAINED);
     } else {
         builtin_serve_stop(agent, request);
     }
@@ -206,4 +209,10 @@ void builtin_serve_leave(struct builtin_agent *agent, struct builtin_request *re
 {
     request->position = builtin_now_ns(agent) + BUILTIN_LEAVE_MS * 1000000ull;
     await_switchover(agent, request);
+}
+
+void builtin_serve_drain(struct builtin_agent *agent, struct builtin_request *request)
+{
+    request->count = 1;
+    builtin_serve_leave(agent, request);
 }

@@ -2,8 +2,11 @@
 
 #include <sodium.h>
 
-enum { KEY_BYTES = 32 };
+enum { KEY_BYTES = 32, TIME_SERVER_OFFSET = offsetof(struct boot_config, time_server) };
 
+static_assert(TIME_SERVER_OFFSET + sizeof(struct time_server) ==
+                  offsetof(struct boot_config, world_program),
+              "its address and its port");
 static_assert((int)ROSTER_ADMINS_MAX <= AGENT_SEEDS_MAX, "a seed of each administrator");
 static_assert(ROSTER_ADMINS_MAX + 1 <= OWNER_KEYS_MAX, "all administrators, and a proposer");
 
@@ -26,6 +29,14 @@ void member_update_checksums(struct boot_owner_module *module)
     if (module->network.magic != 0) {
         module->network.checksum = boot_network_checksum(&module->network);
     }
+}
+
+static bool decode(const char *base64, void *record, size_t bytes)
+{
+    size_t found = 0;
+    return sodium_base642bin(record, bytes, base64, strlen(base64), NULL, &found, NULL,
+                             sodium_base64_VARIANT_ORIGINAL) == 0 &&
+           found == bytes;
 }
 
 /* --- Rosters --- */
@@ -132,16 +143,95 @@ struct agent_settings member_settings(const struct boot_owner_module *module)
         .program_mib = boot_config_program_mib(&module->config),
         .cores = boot_config_cores(&module->config),
         .network = module->network,
+        .heartbeat_ms = module->config.heartbeat_ms,
+        .election_timeout_ms = module->config.election_timeout_ms,
+        .timers_fixed = module->config.timers_fixed,
     };
+    memcpy(&settings.time_server, (const uint8_t *)&module->config + TIME_SERVER_OFFSET,
+           sizeof settings.time_server);
     derive_key(module->config.identity_seed, settings.key);
     memcpy(settings.world_address, module->config.world_address, sizeof settings.world_address);
     return settings;
 }
 
-bool member_has_same_network(const struct agent_settings *one, const struct agent_settings *other)
+#define SHARED(field, restarts)                                                               \
+    {                                                                                         \
+        offsetof(struct agent_settings, field), sizeof((struct agent_settings *)NULL)->field, \
+            restarts                                                                          \
+    }
+
+/* The shared settings. */
+static const struct setting {
+    size_t offset, bytes;
+    bool needs_restart;
+} shared[] = {
+    SHARED(world_address, true),
+    {offsetof(struct agent_settings, network), offsetof(struct boot_network, revision), true},
+    SHARED(network.revision, false),
+    SHARED(heartbeat_ms, true),
+    SHARED(election_timeout_ms, true),
+    SHARED(timers_fixed, true),
+    SHARED(time_server, false),
+};
+
+enum { SHARED_COUNT = sizeof shared / sizeof shared[0] };
+
+/* A record in the short form has no opinion on the later ones. */
+static bool has_setting(const struct agent_settings *settings, const struct setting *setting)
 {
-    return memcmp(one->world_address, other->world_address, sizeof one->world_address) == 0 &&
-           memcmp(&one->network, &other->network, offsetof(struct boot_network, checksum)) == 0;
+    return setting->offset < AGENT_SETTINGS_SHORT_BYTES || settings->heartbeat_ms != 0;
+}
+
+void member_copy_shared(struct agent_settings *to, const struct agent_settings *from)
+{
+    for (const struct setting *setting = shared; setting < shared + SHARED_COUNT; setting++) {
+        if (has_setting(to, setting) && has_setting(from, setting)) {
+            memcpy((uint8_t *)to + setting->offset, (const uint8_t *)from + setting->offset,
+                   setting->bytes);
+        }
+    }
+}
+
+void member_put_shared(struct boot_owner_module *module, const struct agent_settings *from)
+{
+    struct boot_config *config = &module->config;
+    memcpy(config->world_address, from->world_address, sizeof config->world_address);
+    module->network = from->network;
+    config->heartbeat_ms = from->heartbeat_ms;
+    config->election_timeout_ms = from->election_timeout_ms;
+    config->timers_fixed = from->timers_fixed != 0;
+    memcpy((uint8_t *)config + TIME_SERVER_OFFSET, &from->time_server, sizeof from->time_server);
+    member_update_checksums(module);
+}
+
+static bool differ(const struct agent_settings *one, const struct agent_settings *other,
+                   bool only_restarts)
+{
+    for (const struct setting *setting = shared; setting < shared + SHARED_COUNT; setting++) {
+        if ((setting->needs_restart || !only_restarts) && has_setting(one, setting) &&
+            has_setting(other, setting) &&
+            memcmp((const uint8_t *)one + setting->offset, (const uint8_t *)other + setting->offset,
+                   setting->bytes) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool member_has_same_shared(const struct agent_settings *one, const struct agent_settings *other)
+{
+    return !differ(one, other, false);
+}
+
+bool member_needs_restart(const struct agent_settings *one, const struct agent_settings *other)
+{
+    return differ(one, other, true);
+}
+
+bool member_timers_are_valid(uint32_t heartbeat_ms, uint32_t election_timeout_ms)
+{
+    return heartbeat_ms >= 10 && heartbeat_ms <= 1000 && election_timeout_ms >= 3 * heartbeat_ms &&
+           election_timeout_ms <= 10000;
 }
 
 static bool is_valid_network(const struct agent_settings *wanted, const struct boot_network *now)
@@ -162,15 +252,17 @@ static enum status check_change(struct agent_change *change, const struct agent_
                                 const char **why)
 {
     const struct agent_settings *wanted = &change->wanted;
-    const bool changes_network = !member_has_same_network(wanted, now);
+    const bool changes_shared = !member_has_same_shared(wanted, now);
     change->read.needs_restart = change->wanted.needs_restart = now->needs_restart;
     if (memcmp(&change->read, now, sizeof *now) != 0 ||
-        (changes_network && wanted->network.revision <= now->network.revision)) {
+        (changes_shared && wanted->network.revision <= now->network.revision)) {
         *why = "another command has changed the node's settings; run this one again";
         return STATUS_STALE;
     }
     if (memcmp(wanted, now, offsetof(struct agent_settings, memory_mib)) != 0 ||
-        (changes_network && !is_valid_network(wanted, &now->network))) {
+        !member_timers_are_valid(wanted->heartbeat_ms, wanted->election_timeout_ms) ||
+        !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
+        (changes_shared && !is_valid_network(wanted, &now->network))) {
         *why = "the node cannot have these settings";
         return STATUS_REFUSED;
     }
@@ -188,29 +280,58 @@ static void add_seed(struct agent_seeds *seeds, const uint8_t seed[KEY_BYTES])
     memcpy(seeds->of[0], seed, KEY_BYTES);
 }
 
+/* In the short form, the later settings stay as they are `now`. */
+static bool decode_change(const char *base64, const struct agent_settings *now,
+                          struct agent_change *change)
+{
+    uint8_t halves[2][AGENT_SETTINGS_SHORT_BYTES];
+    const bool is_short = decode(base64, halves, sizeof halves);
+    if (is_short) {
+        change->read = change->wanted = *now;
+        memcpy(&change->read, halves[0], sizeof halves[0]);
+        memcpy(&change->wanted, halves[1], sizeof halves[1]);
+    }
+    sodium_memzero(halves, sizeof halves);
+    return is_short || decode(base64, change, sizeof *change);
+}
+
 enum status member_configure(const char *base64, const struct agent_settings *now,
                              struct boot_owner_module *module, struct agent_seeds *seeds,
                              struct member_machine *machine, const char **why)
 {
     struct agent_change change;
     const struct agent_settings *wanted = &change.wanted;
-    size_t bytes = 0;
     enum status status = STATUS_INVALID;
     *why = "the argument is not a change of settings";
-    if (sodium_base642bin((uint8_t *)&change, sizeof change, base64, strlen(base64), NULL, &bytes,
-                          NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
-        bytes == sizeof change) {
+    if (decode_change(base64, now, &change)) {
         status = check_change(&change, now, why);
     }
     if (status == STATUS_OK) {
         *machine = (struct member_machine){wanted->memory_mib, wanted->cores_limit};
-        memcpy(module->config.world_address, wanted->world_address, sizeof wanted->world_address);
-        module->network = wanted->network;
-        member_update_checksums(module);
+        member_put_shared(module, wanted);
         if (!sodium_is_zero(wanted->next_seed, KEY_BYTES)) {
             add_seed(seeds, wanted->next_seed);
         }
     }
     sodium_memzero(&change, sizeof change);
     return status;
+}
+
+/* --- Operations --- */
+
+enum status member_set_operation(const char *base64, struct agent_operation *stored,
+                                 const char **why)
+{
+    struct agent_operation offered;
+    if (!decode(base64, &offered, sizeof offered) || offered.revision <= offered.previous ||
+        offered.revision >= INT64_MAX) {
+        *why = "the argument is not a record of operations";
+        return STATUS_INVALID;
+    }
+    if (stored->revision > offered.previous) {
+        *why = "another command has changed the record of operations";
+        return STATUS_STALE;
+    }
+    *stored = offered;
+    return STATUS_OK;
 }

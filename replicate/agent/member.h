@@ -1,5 +1,5 @@
-/* What a roster and new settings mean for a node's boot module. Shared by the built-in agent
- * and the host's, which does not use the module's `owner`. No I/O.
+/* The rules for rosters, settings and the record of operations. Shared by the built-in agent and
+ * the host's, which does not use a boot module's `owner`. No I/O.
  *
  * A roster of zeros stands for generation 0. A check returns NULL, or a static sentence. */
 #ifndef EIDOLON_REPLICATE_AGENT_MEMBER_H
@@ -7,6 +7,7 @@
 
 #include "crypto/owner_server.h"
 #include "crypto/roster.h"
+#include "include/agent_operation.h"
 #include "include/agent_settings.h"
 #include "include/boot_owner.h"
 
@@ -53,7 +54,20 @@ MUST_CHECK enum status member_configure(const char *base64, const struct agent_s
                                         struct boot_owner_module *module, struct agent_seeds *seeds,
                                         struct member_machine *machine, const char **why);
 
-/* Do both have the same address and network? */
-bool member_has_same_network(const struct agent_settings *one, const struct agent_settings *other);
+/* Give a record or a module the shared settings of `from`, with their revision. */
+void member_copy_shared(struct agent_settings *to, const struct agent_settings *from);
+void member_put_shared(struct boot_owner_module *module, const struct agent_settings *from);
+
+bool member_has_same_shared(const struct agent_settings *one, const struct agent_settings *other);
+
+/* Do their shared settings differ in more than the time server and the revision? */
+bool member_needs_restart(const struct agent_settings *one, const struct agent_settings *other);
+
+/* Does a kernel boot with these timers? */
+bool member_timers_are_valid(uint32_t heartbeat_ms, uint32_t election_timeout_ms);
+
+/* Replace *stored with the argument of `agent operation set`. INVALID, STALE: as above. */
+MUST_CHECK enum status member_set_operation(const char *base64, struct agent_operation *stored,
+                                            const char **why);
 
 #endif

@@ -83,6 +83,7 @@ struct builtin_agent {
     char absence[MACHINE_LOG_BYTES_MAX]; /* why it does not run */
     const char *reboot_why;              /* NULL: no reboot is pending */
     uint64_t reboot_asked_ns;
+    uint64_t lease_end_ns; /* of the operation in progress */
 
     struct builtin_rosters rosters;         /* as on the disk */
     struct builtin_full_module booted_full; /* `booted` with its trailer */

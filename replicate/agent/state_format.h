@@ -8,6 +8,7 @@
 
 #include <assert.h>
 
+#include "include/agent_operation.h"
 #include "include/agent_rules.h"
 #include "include/agent_settings.h"
 #include "include/boot_owner.h"
@@ -83,7 +84,8 @@ struct builtin_settings {
     uint64_t rosters_hash; /* odd; 0: no struct builtin_rosters follows this record */
     struct agent_seeds seeds;
     uint64_t files_only_ms; /* equals backup_ms while all backups were single files */
-    uint8_t reserved[3496];
+    struct agent_operation operation;
+    uint8_t reserved[816];
 };
 
 /* The trailers of `module` and of the staged bundle, or zeros. They need no encryption. */

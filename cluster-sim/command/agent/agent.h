@@ -30,6 +30,7 @@ struct agent_leave {
     bool asked;
     uint64_t ask_ms, until_ms;
     uint64_t ticket; /* the owner's request that waits for it; 0: none */
+    bool is_drain;
 };
 
 struct agent {

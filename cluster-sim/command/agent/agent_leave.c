@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/base/file.h"
+#include "include/agent.h"
 
 void agent_leave(struct agent *agent, uint64_t ticket)
 {
@@ -44,7 +45,8 @@ void agent_leave_tend(struct agent *agent, struct poll_set *set, uint64_t now_ms
         poll_set_wake_at(set, now_ms, leave->asked ? leave->until_ms : leave->ask_ms);
     } else if (leave->state == AGENT_LEFT && leave->ticket != 0) {
         uint64_t ticket = leave->ticket;
+        const char *note = leave->is_drain ? AGENT_DRAINED : "stopped by `eidolon node stop`";
         *leave = (struct agent_leave){.state = AGENT_STAYS};
-        agent_answer_end(agent, ticket, SIGTERM, "stopped by `eidolon node stop`");
+        agent_answer_end(agent, ticket, SIGTERM, note);
     }
 }

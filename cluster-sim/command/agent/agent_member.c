@@ -11,6 +11,7 @@
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/cores.h"
+#include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/abi_cores.h"
 
@@ -171,7 +172,8 @@ void agent_member_answered(struct agent *agent, enum status status, const char *
 
 /* --- Requests. Each function returns the reply. --- */
 
-static char reply[512];
+static char reply[2 * sizeof(struct agent_operation)];
+static uint64_t lease_end_ms;
 
 static const char *refuse(enum status status, const char *why)
 {
@@ -216,11 +218,11 @@ static struct agent_settings settings_of(const struct agent *agent)
     return settings;
 }
 
-static const char *serve_settings(const struct agent *agent)
+static const char *serve_settings(const struct agent *agent, size_t bytes)
 {
     const struct agent_settings settings = settings_of(agent);
     char text[2 * sizeof settings];
-    sodium_bin2base64(text, sizeof text, (const uint8_t *)&settings, sizeof settings, BASE64);
+    sodium_bin2base64(text, sizeof text, (const uint8_t *)&settings, bytes, BASE64);
     (void)snprintf(reply, sizeof reply, "data %s\nok\n", text);
     return reply;
 }
@@ -231,8 +233,10 @@ static const char *store_settings(struct agent *agent, struct node_module *modul
     static struct cluster changed;
     const struct agent_settings now = settings_of(agent), wanted = member_settings(&module->parts);
     if (machine.memory_mib == now.memory_mib && machine.cores_limit == now.cores_limit &&
-        member_has_same_network(&now, &wanted)) {
-        return NULL;
+        !member_needs_restart(&now, &wanted)) {
+        return member_has_same_shared(&now, &wanted) || node_module_write(module) == 0
+                   ? NULL
+                   : fail_files();
     }
     changed = agent->cluster;
     changed.memory_mib = machine.memory_mib;
@@ -275,9 +279,42 @@ static const char *serve_configure(struct agent *agent, const char *base64)
     return failure != NULL ? failure : "ok\n";
 }
 
+/* A damaged file counts as none, so the next operation replaces it. */
+static const char *serve_operation(const char *arguments)
+{
+    struct agent_operation record;
+    char text[sodium_base64_ENCODED_LEN(sizeof record, BASE64)];
+    const char *why = "this release's agent does not know that request";
+    const uint64_t now_ms = clock_ms();
+    int error = operation_file_read(&record);
+    if (error != 0 && error != ENOENT && error != EINVAL) {
+        return refuse(STATUS_IO_ERROR, strerror(error));
+    }
+    if (arguments[0] == '\0') {
+        sodium_bin2base64(text, sizeof text, (const uint8_t *)&record, sizeof record, BASE64);
+        (void)snprintf(reply, sizeof reply, "lease left_ms %u\ndata %s\nok\n",
+                       (unsigned)(lease_end_ms > now_ms ? lease_end_ms - now_ms : 0), text);
+        return reply;
+    }
+    if (strcmp(arguments, " renew") != 0) {
+        const enum status status = strncmp(arguments, " set ", 5) == 0
+                                       ? member_set_operation(arguments + 5, &record, &why)
+                                       : STATUS_INVALID;
+        if (status != STATUS_OK) {
+            return refuse(status, why);
+        }
+        error = operation_file_write(&record);
+        if (error != 0) {
+            return refuse(STATUS_IO_ERROR, strerror(error));
+        }
+    }
+    lease_end_ms = clock_ms() + OPERATION_LEASE_MS;
+    return "ok\n";
+}
+
 bool agent_member_serve(struct agent *agent, const struct owner_request *request)
 {
-    static const char configure[] = "agent configure ";
+    static const char configure[] = "agent configure ", operation[] = "agent operation";
     const struct roster *roster = &agent->member.module.roster;
     const char *line = request->line, *text;
     size_t data_bytes = 0;
@@ -288,11 +325,15 @@ bool agent_member_serve(struct agent *agent, const struct owner_request *request
         text = serve_offer(agent, request, false);
     } else if (strcmp(line, "agent roster propose") == 0) {
         text = serve_offer(agent, request, true);
-    } else if (strcmp(line, "agent settings") == 0) {
-        text = agent_member_update(agent) == 0 ? serve_settings(agent) : fail_files();
+    } else if (strcmp(line, "agent settings") == 0 || strcmp(line, "agent settings all") == 0) {
+        const size_t bytes = strstr(line, " all") != NULL ? sizeof(struct agent_settings)
+                                                          : AGENT_SETTINGS_SHORT_BYTES;
+        text = agent_member_update(agent) == 0 ? serve_settings(agent, bytes) : fail_files();
     } else if (strncmp(line, configure, strlen(configure)) == 0) {
         text = agent_member_update(agent) == 0 ? serve_configure(agent, line + strlen(configure))
                                                : fail_files();
+    } else if (strncmp(line, operation, strlen(operation)) == 0) {
+        text = serve_operation(line + strlen(operation));
     } else {
         return false;
     }

@@ -360,8 +360,9 @@ static bool asked(void *context, const struct owner_request *request)
         answer_start(agent, ticket);
     } else if (strcmp(what, "stop") == 0) {
         agent_answer_end(agent, ticket, SIGTERM, "stopped by `eidolon node stop`");
-    } else if (strcmp(what, "leave") == 0) {
+    } else if (strcmp(what, "leave") == 0 || strcmp(what, "drain") == 0) {
         agent_leave(agent, ticket);
+        agent->leave.is_drain = what[0] == 'd';
     } else if (strcmp(what, "kill") == 0) {
         agent_answer_end(agent, ticket, SIGKILL, "killed by `eidolon node kill`");
     } else if (strcmp(what, "lose-disk") == 0 || strcmp(what, "lose-disk keep") == 0) {

@@ -111,6 +111,7 @@ static void remove_files(unsigned node, bool all)
     unlink(NODE_DIRECTORY_SEED);
     unlink(NODE_DIRECTORY_SEED ".new");
     unlink(NODE_DIRECTORY_CHANGED);
+    unlink(OPERATION_FILE);
     unlink(NODE_DIRECTORY_MONITOR);
     unlink(NODE_DIRECTORY_REVOKED);
     if (all) {

@@ -8,6 +8,7 @@
  *   nodeN/boot.conf.before  the configuration that the last bundle replaced
  *   seed.next               identities that wait for a roster (include/agent_settings.h)
  *   changed                 exists if `agent configure` has changed the node since its start
+ *   operation               the record of operations (state/operation_file.h)
  *   bundle.part             a bundle that the owner is uploading
  *   next                    that bundle's files, staged to replace these
  *

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/node_module.h"
 #include "replicate/agent/member.h"
 
@@ -21,7 +22,8 @@ static bool is_waiting(unsigned node, const struct boot_config *offered)
     struct node_module next;
     (void)snprintf(path, sizeof path, NODE_DIRECTORY_NEXT "/%s",
                    node_path(file, node, "boot.conf"));
-    const bool waits = node_module_load(path, &next) == 0 && has_same_key(&next.parts.config, offered);
+    const bool waits =
+        node_module_load(path, &next) == 0 && has_same_key(&next.parts.config, offered);
     explicit_bzero(&next, sizeof next);
     return waits;
 }
@@ -108,10 +110,11 @@ const char *stale_bundle_difference(const struct cluster *installed, const struc
 {
     const bool has_boot = read_modules(bundle);
     const char *difference =
-        has_boot && has_same_key(&own.parts.config, &other.parts.config) &&
-                other.parts.network.revision < own.parts.network.revision
-            ? "another network (`network set`)"
-            : compare(installed, has_boot ? &own.parts.config : NULL, bundle, &other.parts.config);
+        compare(installed, has_boot ? &own.parts.config : NULL, bundle, &other.parts.config);
+    if (difference == NULL && has_boot && has_same_key(&own.parts.config, &other.parts.config) &&
+        other.parts.network.revision < own.parts.network.revision) {
+        difference = "another network, or other settings (`network set`, `ntp`)";
+    }
     wipe_modules();
     return difference;
 }

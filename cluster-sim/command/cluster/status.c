@@ -15,6 +15,7 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_keys.h"
+#include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 
 static const struct command_option format_option = {"-o", "table|json|prometheus",
@@ -34,8 +35,9 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
                    : node_status_print(cluster, here, json);
     }
     const enum outcome refreshed = roster_client_refresh(cluster, &status);
-    node_settings_refresh(cluster, &status);
+    node_settings_refresh(cluster, &status, true);
     status_keys_derive(cluster, &status);
+    status_operation_derive(cluster, &status);
     cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {

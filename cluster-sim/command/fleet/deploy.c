@@ -13,6 +13,7 @@
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/agents/port.h"
 #include "cluster-sim/command/nodes/hosts/check.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -59,7 +60,7 @@ static enum outcome check_hosts(const struct cluster *cluster, const struct argu
 }
 
 /* Before the first node was seen, no host has anything to lose. */
-static enum outcome refresh(struct cluster *cluster, node_set *known)
+static enum outcome refresh(struct cluster *cluster, bool force, node_set *known)
 {
     *known = 0;
     FOR_EACH_NODE (node, cluster->members) {
@@ -73,6 +74,9 @@ static enum outcome refresh(struct cluster *cluster, node_set *known)
             background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "reload");
         (void)reloaded;
         TRY(roster_client_refresh(cluster, &status));
+        if (!force) {
+            node_settings_refresh(cluster, &status, false);
+        }
         *known = cluster->members & ~unknown;
     }
     return OUTCOME_OK;
@@ -166,7 +170,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     node_set known;
     TRY(install_options_parse(arguments, (unsigned)arguments->word_count - 1, &options));
     options.force = arguments_has(arguments, &force_option);
-    TRY(refresh(cluster, &known));
+    TRY(refresh(cluster, options.force, &known));
     TRY(check_hosts(cluster, arguments));
     const node_set nodes = select_nodes(cluster, arguments);
     if (options.code != NULL) {

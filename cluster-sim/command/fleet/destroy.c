@@ -13,6 +13,7 @@
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -119,6 +120,10 @@ static enum outcome destroy_command(struct cluster *cluster, const struct argume
     if (here != 0) {
         return node_identity_refuse(cluster, here);
     }
+    /* It takes over no settings: a copy that is out of date is to remove no nodes. */
+    if (placement_of(cluster)->has_agents && roster_client_update_members(cluster) != OUTCOME_OK) {
+        progress("continuing with the nodes that %s knows", cluster->shown);
+    }
     if (confirm_has_terminal() && !arguments_has(arguments, &yes_option)) {
         TRY(ask_user(cluster));
     }
@@ -139,6 +144,5 @@ const struct command cmd_destroy = {
                "It asks first, but only at a terminal.",
     .options = {&leave_hosts_option, &yes_option},
     .example = "destroy demo",
-    .refresh = REFRESH_HOSTS,
     .with = destroy_command,
 };

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/fleet/drain_node.h"
 #include "cluster-sim/command/fleet/host_name.h"
 #include "cluster-sim/command/nodes/hosts/survey.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/registry.h"
@@ -105,7 +105,7 @@ static enum outcome for_each_tenant(tenant_step *step)
 static enum outcome lock(struct cluster *cluster, unsigned node)
 {
     (void)node;
-    return rolling_lock_another(cluster);
+    return operation_claim(cluster, "host drain");
 }
 
 static enum outcome stop_tenants(const char *host, bool is_dry_run)

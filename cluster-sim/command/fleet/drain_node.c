@@ -11,6 +11,7 @@
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/agent.h"
@@ -145,9 +146,23 @@ static enum outcome undo_unless_led(struct cluster *cluster, unsigned node)
                         cluster->shown, node, command_name(), cluster->shown);
 }
 
+/* An agent before release 0.16 cannot tell a drain from another stop, so DIR remembers it. */
+static enum outcome stop_node(struct cluster *cluster, unsigned node)
+{
+    static struct background_call call;
+    char path[NODE_PATH_BYTES];
+    const enum status result = node_request(&call, node, COMMAND_AGENT_END_MS, "agent drain");
+    if (result != STATUS_INVALID) {
+        return result == STATUS_OK ? OUTCOME_OK
+                                   : outcome_fail(OUTCOME_FAILED, "stop of node %u failed: %s",
+                                                  node, call.sentence);
+    }
+    const int error = file_write(node_path(path, node, DRAINED_FILE), "", 0);
+    return error == 0 ? lifecycle_node_stop(cluster, node) : files_fail_write(cluster, path, error);
+}
+
 enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
 {
-    char path[NODE_PATH_BYTES];
     TRY(drain_node_check(cluster, node));
     if (is_stopped(node)) {
         printf("%s: node %u is stopped already\n", cluster->shown, node);
@@ -158,9 +173,7 @@ enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
         progress("%s: moving the world", cluster->shown);
         TRY(move_world_away(cluster, find_successor(cluster, node)));
     }
-    const int error = file_write(node_path(path, node, DRAINED_FILE), "", 0);
-    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, path, error));
-    TRY(lifecycle_node_stop(cluster, node));
+    TRY(stop_node(cluster, node));
     TRY(undo_unless_led(cluster, node));
     printf("%s: node %u is stopped\n", cluster->shown, node);
     return OUTCOME_OK;
@@ -171,19 +184,19 @@ enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
 enum outcome drain_node_resume(struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
-    const bool is_drained = access(node_path(path, node, DRAINED_FILE), F_OK) == 0;
     status_collect(cluster, &status);
     if (status.state == CLUSTER_STOPPED) {
         printf("%s: the cluster is stopped; to start it: %s start %s\n", cluster->shown,
                command_name(), cluster->shown);
-    } else if (is_drained) {
+    } else if (rolling_is_drained(&status, node) ||
+               access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
         return lifecycle_node_start(cluster, node) == OUTCOME_OK
                    ? OUTCOME_OK
                    : outcome_fail(OUTCOME_FAILED, "node %u of %s stays drained; try again", node,
                                   cluster->shown);
     } else if (is_stopped(node)) {
         return outcome_fail(OUTCOME_DEGRADED,
-                            "node %u of %s stays down, as no drain from this directory stopped it; "
+                            "node %u of %s stays down, as no drain has stopped it; "
                             "to start it: %s node start %s %u",
                             node, cluster->shown, command_name(), cluster->shown, node);
     }

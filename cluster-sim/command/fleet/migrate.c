@@ -24,7 +24,7 @@
 #include "cluster-sim/command/nodes/hosts/survey.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/files.h"
@@ -272,7 +272,7 @@ static enum outcome run_migrate(struct cluster *cluster, const struct arguments 
                             "migrate",
                             command_name());
     }
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, "migrate"));
     TRY(reload(cluster));
     if (placement_of(cluster)->has_agents) {
         TRY(check_resumable(cluster, place.hosts));

@@ -15,7 +15,7 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/state/placement.h"
@@ -388,7 +388,7 @@ enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss)
 {
     struct reboot reboot = {.cluster = cluster};
     TRY(nodes_await_leader(cluster, WHAT, &status));
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, WHAT));
     TRY(check_nodes(cluster));
     if (!cold_marker_find(status.leader, &reboot.marker)) {
         return outcome_fail(OUTCOME_FAILED, WHAT " failed: the leader does not answer; try again");

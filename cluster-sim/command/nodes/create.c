@@ -21,6 +21,7 @@
 #include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
+#include "replicate/agent/member.h"
 
 static enum outcome check_options(const struct create_options *options)
 {
@@ -36,10 +37,14 @@ static enum outcome check_options(const struct create_options *options)
     if (outcome != OUTCOME_OK) {
         return outcome;
     }
-    if (options->heartbeat_ms < 10 || options->heartbeat_ms > 1000 || options->election_timeout_ms < 3 * options->heartbeat_ms ||
-        options->election_timeout_ms > 10000) {
+    return create_check_timers(options->heartbeat_ms, options->election_timeout_ms);
+}
+
+enum outcome create_check_timers(unsigned heartbeat_ms, unsigned election_timeout_ms)
+{
+    if (!member_timers_are_valid(heartbeat_ms, election_timeout_ms)) {
         return outcome_fail(OUTCOME_USAGE, "a heartbeat of %u ms with an election timeout of %u ms is not possible: --heartbeat takes 10 to 1000, "
-                            "--election-timeout three times that to 10000", options->heartbeat_ms, options->election_timeout_ms);
+                            "--election-timeout three times that to 10000", heartbeat_ms, election_timeout_ms);
     }
     return OUTCOME_OK;
 }

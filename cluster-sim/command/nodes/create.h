@@ -65,4 +65,7 @@ MUST_CHECK int create_bundles(const struct cluster *cluster);
  * `keep`: the old disk stays as ERASED_DISK_FILE, unless it is blank. */
 MUST_CHECK enum outcome create_blank_disk(const struct cluster *cluster, unsigned node, bool keep);
 
+/* USAGE: no node boots with these; reported. */
+MUST_CHECK enum outcome create_check_timers(unsigned heartbeat_ms, unsigned election_timeout_ms);
+
 #endif

@@ -221,8 +221,9 @@ static enum outcome replace_all(const struct cluster *cluster,
 static enum outcome find_ssh(const struct cluster *cluster, char address[INET_ADDRSTRLEN],
                              unsigned *port)
 {
+    static struct cluster current; /* status_reach_world may have found another address */
     uint8_t world[4];
-    cluster_world_address(cluster, world);
+    cluster_world_address(cluster_read(&current, ".") ? &current : cluster, world);
     (void)inet_ntop(AF_INET, world, address, INET_ADDRSTRLEN);
     *port = COMMAND_WORLD_SSH_PORT;
     return OUTCOME_OK;

@@ -27,6 +27,7 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/swap.h"
 
@@ -61,6 +62,10 @@ static enum outcome launch(const struct cluster *cluster, unsigned node, bool *f
         *for_all = true;
         return outcome_fail(OUTCOME_FAILED, "the disks of %s are being replaced; try again",
                             cluster->shown);
+    }
+    char path[NODE_PATH_BYTES];
+    if (!qemu_running(node, NULL)) {
+        unlink(node_path(path, node, CHANGED_FILE));
     }
     TRY(qemu_start(cluster, node, for_all));
     return guard_is_wired(node) ? guard_start(cluster, node) : OUTCOME_OK;

@@ -14,6 +14,8 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
+#include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -34,10 +36,17 @@ static bool decode(const struct background_call *call, struct agent_settings *se
     static const char key[] = "data ";
     const char *text = call->text + strlen(key);
     size_t bytes = 0;
+    *settings = (struct agent_settings){0};
     return call->status == STATUS_OK && strncmp(call->text, key, strlen(key)) == 0 &&
            sodium_base642bin((uint8_t *)settings, sizeof *settings, text, strcspn(text, "\n"), NULL,
                              &bytes, NULL, BASE64) == 0 &&
-           bytes == sizeof *settings;
+           (bytes == sizeof *settings || bytes == AGENT_SETTINGS_SHORT_BYTES);
+}
+
+static enum outcome fail_request(unsigned node, const char *what)
+{
+    return outcome_fail(OUTCOME_FAILED, "cannot %s the settings of node %u: %s", what, node,
+                        calls->sentence);
 }
 
 static enum outcome request(const struct cluster *cluster, unsigned node, const char *verb,
@@ -53,16 +62,18 @@ static enum outcome request(const struct cluster *cluster, unsigned node, const 
                             "restart 'eidolon-*'",
                             node, command_name(), cluster->shown);
     }
-    return status == STATUS_OK
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED, "cannot %s the settings of node %u: %s",
-                              argument[0] != 0 ? "change" : "read", node, calls->sentence);
+    return status == STATUS_OK ? OUTCOME_OK
+                               : fail_request(node, argument[0] != 0 ? "change" : "read");
 }
 
 enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
                                struct agent_settings *settings)
 {
-    TRY(request(cluster, node, "settings", ""));
+    TRY(background_process_need(cluster));
+    if (node_request(calls, node, COMMAND_AGENT_END_MS, "agent settings all") != STATUS_OK) {
+        TRY(calls->status == STATUS_INVALID ? request(cluster, node, "settings", "")
+                                            : fail_request(node, "read"));
+    }
     return decode(calls, settings)
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,
@@ -74,7 +85,13 @@ enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
                                 const struct agent_change *change)
 {
     char text[2 * sizeof *change];
-    sodium_bin2base64(text, sizeof text, (const uint8_t *)change, sizeof *change, BASE64);
+    uint8_t halves[sizeof *change];
+    const size_t bytes =
+        change->read.heartbeat_ms != 0 ? sizeof change->read : AGENT_SETTINGS_SHORT_BYTES;
+    memcpy(halves, &change->read, bytes);
+    memcpy(halves + bytes, &change->wanted, bytes);
+    sodium_bin2base64(text, sizeof text, halves, 2 * bytes, BASE64);
+    explicit_bzero(halves, sizeof halves);
     const enum outcome outcome = request(cluster, node, "configure ", text);
     explicit_bzero(text, sizeof text);
     return outcome;
@@ -84,6 +101,7 @@ enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
 
 static int read_files(const struct cluster *cluster, unsigned node, struct agent_settings *settings)
 {
+    char path[NODE_PATH_BYTES];
     struct node_module module;
     int error = secrets_prepare();
     error = error != 0 ? error : node_module_read(node, &module);
@@ -92,6 +110,8 @@ static int read_files(const struct cluster *cluster, unsigned node, struct agent
         settings->disk_mib = cluster->disk_mib;
         settings->memory_mib = cluster_node_memory_mib(cluster, node);
         settings->cores_limit = cluster->member[node - 1].cores;
+        settings->needs_restart =
+            access(node_path(path, node, CHANGED_FILE), F_OK) == 0 && qemu_running(node, NULL);
     }
     explicit_bzero(&module, sizeof module);
     return error;
@@ -121,40 +141,67 @@ enum outcome node_settings_compare(const struct cluster *cluster, unsigned node,
 
 /* --- All nodes --- */
 
+/* Among equals the last one counts, which is an agent's. But hosts are not told of a time server
+ * that has no revision. */
 static void note_newest(struct settings_survey *survey, const struct agent_settings *settings)
 {
-    if (settings->network.revision >= survey->newest.network.revision) {
-        survey->newest = *settings;
+    struct agent_settings *newest = &survey->newest;
+    const struct time_server server = newest->time_server;
+    const bool is_equal = settings->network.revision == newest->network.revision;
+    if (newest->heartbeat_ms == 0) {
+        *newest = *settings;
+    } else if (settings->network.revision >= newest->network.revision) {
+        member_copy_shared(newest, settings);
+        newest->time_server = is_equal && settings->memory_mib != 0 ? server : newest->time_server;
     }
+}
+
+/* Returns the nodes whose agents do not know the request. */
+static node_set ask_agents(node_set nodes, const char *line, struct settings_survey *survey)
+{
+    node_set refusing = 0;
+    FOR_EACH_NODE (node, nodes) {
+        node_request_start(&calls[node - 1], node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
+    }
+    background_calls_wait_nodes(
+        calls, nodes, clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    FOR_EACH_NODE (node, nodes) {
+        refusing |= calls[node - 1].status == STATUS_INVALID ? node_set_of(node) : 0;
+        if (decode(&calls[node - 1], &survey->of[node])) {
+            survey->answered |= node_set_of(node);
+            note_newest(survey, &survey->of[node]);
+        } else {
+            survey->of[node] = (struct agent_settings){0};
+        }
+    }
+    return refusing;
 }
 
 void node_settings_survey(const struct cluster *cluster, node_set nodes,
                           struct settings_survey *survey)
 {
+    const bool has_agents = placement_of(cluster)->has_agents;
     uint64_t oldest = UINT64_MAX;
-    unsigned count = 0;
     *survey = (struct settings_survey){0};
     FOR_EACH_NODE (node, cluster->members) {
         struct agent_settings own;
-        if (read_files(cluster, node, &own) == 0) {
-            note_newest(survey, &own);
-            oldest = own.network.revision < oldest ? own.network.revision : oldest;
+        if (read_files(cluster, node, &own) != 0) {
+            continue;
         }
-    }
-    FOR_EACH_NODE (node, nodes) {
-        node_request_start(&calls[count++], node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent settings");
-    }
-    background_calls_wait(calls, count,
-                          clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
-    count = 0;
-    FOR_EACH_NODE (node, nodes) {
-        if (decode(&calls[count++], &survey->of[node])) {
+        note_newest(survey, &own);
+        oldest = own.network.revision < oldest ? own.network.revision : oldest;
+        if (!has_agents && node_set_has(nodes, node)) {
+            survey->of[node] = own;
             survey->answered |= node_set_of(node);
-            note_newest(survey, &survey->of[node]);
         }
     }
+    const struct agent_settings here = survey->newest;
+    survey->older = ask_agents(has_agents ? nodes : 0, "agent settings all", survey);
+    survey->older &= ~ask_agents(survey->older, "agent settings", survey);
     const uint64_t newest = survey->newest.network.revision;
-    survey->directory_lags = oldest < newest;
+    /* A command before release 0.16 takes over a revision without its timers. */
+    survey->directory_lags =
+        oldest < newest || (newest != 0 && member_needs_restart(&here, &survey->newest));
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
         if (own->network.revision < newest || (newest != 0 && own->needs_restart)) {
@@ -200,22 +247,43 @@ static int write_bundle(const struct cluster *cluster, unsigned node)
     return bundle_write(cluster, node, node_path(path, node, "kernel.elf"));
 }
 
-static int write_network(unsigned node, const struct agent_settings *settings)
+/* A local node has no agent that remembers the need for a restart. */
+static int write_shared(const struct cluster *cluster, unsigned node,
+                        const struct agent_settings *settings)
 {
+    char path[NODE_PATH_BYTES];
     struct node_module module;
     int error = node_module_read(node, &module);
-    module.parts.network = settings->network;
-    memcpy(module.parts.config.world_address, settings->world_address,
-           sizeof settings->world_address);
+    struct agent_settings own = member_settings(&module.parts);
+    if (error == 0 && !placement_of(cluster)->has_agents && member_needs_restart(&own, settings)) {
+        error = file_write(node_path(path, node, CHANGED_FILE), "", 0);
+    }
+    member_copy_shared(&own, settings);
+    member_put_shared(&module.parts, &own);
     error = error != 0 ? error : node_module_write(&module);
     explicit_bzero(&module, sizeof module);
     return error;
 }
 
-enum outcome node_settings_keep_network(struct cluster *cluster,
-                                        const struct agent_settings *settings)
+static enum outcome write_nodes(const struct cluster *cluster,
+                                const struct agent_settings *settings)
 {
     char path[NODE_PATH_BYTES];
+    FOR_EACH_NODE (node, cluster->members) {
+        int error = write_shared(cluster, node, settings);
+        if (error == 0 && placement_of(cluster)->has_agents) {
+            error = write_bundle(cluster, node);
+        }
+        TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, node_path(path, node, ""), error));
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome node_settings_keep(struct cluster *cluster, const struct agent_settings *settings)
+{
+    if (!placement_of(cluster)->has_agents) {
+        return write_nodes(cluster, settings);
+    }
     const bool moves = memcmp(cluster->hosts.world_address, settings->world_address,
                               sizeof settings->world_address) != 0;
     if (!hosts_take_network(&cluster->hosts, settings->world_address, &settings->network)) {
@@ -227,23 +295,22 @@ enum outcome node_settings_keep_network(struct cluster *cluster,
         return outcome_fail(OUTCOME_FAILED, "the background process of %s does not end",
                             cluster->shown);
     }
-    int error = cluster_write(cluster, "cluster");
-    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
-    FOR_EACH_NODE (node, cluster->members) {
-        error = write_network(node, settings);
-        error = error != 0 ? error : write_bundle(cluster, node);
-        TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, node_path(path, node, ""), error));
-    }
+    const int error = cluster_write(cluster, "cluster");
+    TRY(error == 0 ? write_nodes(cluster, settings) : files_fail_write(cluster, "cluster", error));
     return moves ? background_process_restart(cluster) : OUTCOME_OK;
 }
 
-/* Do most nodes, and all that answer, have the same sizes, which could follow the cluster's? */
+/* Do all nodes that answer have the same sizes, which could follow the cluster's? Without a higher
+ * revision, most must answer, and only a larger world cannot be the result of an edit. */
 static bool find_new_sizes(const struct cluster *cluster, const struct settings_survey *survey,
-                           struct cluster *sizes)
+                           bool is_thorough, struct cluster *sizes)
 {
     const struct agent_settings *first = &survey->of[node_set_next(survey->answered, 0)];
     unsigned memory_mib = 0;
-    bool agree = node_set_is_majority(survey->answered, cluster->members);
+    const bool is_revised = survey->directory_lags && first->network.revision != 0 &&
+                            first->network.revision == survey->newest.network.revision;
+    bool agree = is_revised || (node_set_is_majority(survey->answered, cluster->members) &&
+                                (is_thorough || first->world_mib > cluster->world_memory_mib));
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
         agree &= memcmp(own, first, offsetof(struct agent_settings, needs_restart)) == 0;
@@ -258,10 +325,16 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     sizes->disk_mib = first->disk_mib;
     sizes->cores = first->cores;
     sizes->memory_mib = memory_mib != 0 ? memory_mib : sizes->memory_mib;
-    const bool is_same =
+    bool is_same =
         sizes->world_memory_mib == cluster->world_memory_mib &&
         sizes->program_mib == cluster->program_mib && sizes->disk_mib == cluster->disk_mib &&
         cluster_cores(sizes) == cluster_cores(cluster) && sizes->memory_mib == cluster->memory_mib;
+    /* Another directory may have finished a `resize` that began here. */
+    FOR_EACH_NODE (node, is_revised ? cluster->members : 0) {
+        struct agent_settings own;
+        is_same &= read_files(cluster, node, &own) == 0 &&
+                   memcmp(&own, first, offsetof(struct agent_settings, needs_restart)) == 0;
+    }
     if (!agree || is_same || first->world_mib < cluster->world_memory_mib ||
         first->disk_mib < cluster->disk_mib || first->cores > ABI_CORES_MAX) {
         return false;
@@ -269,11 +342,12 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     if (memory_mib == 0 && sizes->memory_mib < sizes_memory_mib_least(sizes)) {
         sizes->memory_mib = sizes_memory_mib_least(sizes);
     }
-    return access(RESIZING_FILE, F_OK) != 0 && sizes_check(sizes) == OUTCOME_OK;
+    return (is_revised || !operation_is_unfinished(cluster, survey->answered, OPERATION_SIZES)) &&
+           sizes_check(sizes) == OUTCOME_OK;
 }
 
 /* DIR/cluster comes last, so the next refresh repeats an interrupted one. */
-static enum outcome keep_sizes(struct cluster *cluster, const struct cluster *sizes)
+enum outcome node_settings_keep_sizes(struct cluster *cluster, const struct cluster *sizes)
 {
     int error = 0;
     FOR_EACH_NODE (node, cluster->members) {
@@ -286,7 +360,8 @@ static enum outcome keep_sizes(struct cluster *cluster, const struct cluster *si
     return OUTCOME_OK;
 }
 
-void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status)
+void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status,
+                           bool is_thorough)
 {
     static struct cluster sizes, latest;
     struct settings_survey survey;
@@ -294,30 +369,29 @@ void node_settings_refresh(struct cluster *cluster, const struct cluster_status 
         return;
     }
     node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
-    if (survey.lagging != 0) {
-        progress("node %u does not use the latest network yet; unless that command is still "
+    if (is_thorough && survey.lagging != 0) {
+        progress("node %u does not use the latest settings yet; unless that command is still "
                  "running: %s network set %s",
                  node_set_next(survey.lagging, 0), command_name(), cluster->shown);
     }
-    const bool has_new_sizes = find_new_sizes(cluster, &survey, &sizes);
+    const bool has_new_sizes = find_new_sizes(cluster, &survey, is_thorough, &sizes);
     if (!has_new_sizes && !survey.directory_lags) {
         return;
     }
-    /* The holder of rolling_lock updates the directory itself. */
-    const int lock = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    /* An operation updates the directory itself. */
+    const int lock = open(OPERATION_LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock < 0) {
         return;
     }
     if (flock(lock, LOCK_EX | LOCK_NB) == 0 && cluster_read(&latest, ".") &&
         latest.generation == cluster->generation) {
-        if (has_new_sizes && keep_sizes(cluster, &sizes) == OUTCOME_OK) {
+        if (has_new_sizes && node_settings_keep_sizes(cluster, &sizes) == OUTCOME_OK) {
             progress("%s had other sizes than its nodes, and now has theirs; only `resize` changes "
                      "them",
                      cluster->shown);
         }
-        if (survey.directory_lags &&
-            node_settings_keep_network(cluster, &survey.newest) == OUTCOME_OK) {
-            progress("%s had an older network than its nodes, and now has theirs", cluster->shown);
+        if (survey.directory_lags && node_settings_keep(cluster, &survey.newest) == OUTCOME_OK) {
+            progress("%s had older settings than its nodes, and now has theirs", cluster->shown);
         }
     }
     close(lock);

@@ -18,13 +18,15 @@ MUST_CHECK enum outcome node_settings_compare(const struct cluster *cluster, uns
 
 struct settings_survey {
     node_set answered;
+    node_set older; /* of those: agents that know only the short form */
     struct agent_settings of[COMMAND_NODES_MAX + 1];
-    struct agent_settings newest; /* by the network's revision, including the directory's */
+    struct agent_settings newest; /* by the revision, including the directory's */
     node_set lagging;             /* with a lower revision, or not yet restarted */
-    bool directory_lags;          /* a boot.conf here has a lower revision */
+    bool directory_lags;          /* a boot.conf here has a lower revision, or other values */
 };
 
-/* Ask the agents of `nodes` at once. Silent and older ones are left out. */
+/* Ask the agents of `nodes` at once. Silent ones, and those before release 0.14, are left out.
+ * Local nodes answer by their files. */
 void node_settings_survey(const struct cluster *cluster, node_set nodes,
                           struct settings_survey *survey);
 
@@ -32,16 +34,23 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
 node_set node_settings_reachable(const struct cluster *cluster,
                                  const struct cluster_status *status);
 
-/* Give *cluster and all files of the directory the address and network of `settings`. */
-MUST_CHECK enum outcome node_settings_keep_network(struct cluster *cluster,
-                                                   const struct agent_settings *settings);
+/* Give *cluster and all files of the directory the shared settings of `settings`. */
+MUST_CHECK enum outcome node_settings_keep(struct cluster *cluster,
+                                           const struct agent_settings *settings);
+
+/* The same for the sizes of a cluster on hosts, which all nodes have. */
+MUST_CHECK enum outcome node_settings_keep_sizes(struct cluster *cluster,
+                                                 const struct cluster *sizes);
 
 /* Refuse to start `nodes` if one has missed a change of the world's address. */
 MUST_CHECK enum outcome node_settings_require_address(const struct cluster *cluster,
                                                       node_set nodes);
 
-/* Take over what `resize` and `network set` have changed from another copy of the directory.
- * Prints what it does, and any failure. */
-void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status);
+/* Take over what was changed from another copy of the directory. Only agents that have answered for
+ * `status` are asked. Prints what it does, and any failure.
+ * `is_thorough`: also take sizes that have no higher revision, as after a `resize` of an earlier
+ * release, which undoes an edit of them; and report nodes that lag. */
+void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status,
+                           bool is_thorough);
 
 #endif

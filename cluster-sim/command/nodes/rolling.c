@@ -1,11 +1,8 @@
 #include "cluster-sim/command/nodes/rolling.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/deadline.h"
@@ -17,8 +14,10 @@
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/agent.h"
 #include "include/roster.h"
 
 enum {
@@ -105,13 +104,19 @@ static bool has_preferences(const struct cluster *cluster)
     return has_any;
 }
 
+bool rolling_is_drained(const struct cluster_status *status, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    const struct node_status *about = &status->nodes[node];
+    return about->stays_down && (strstr(about->absence, AGENT_DRAINED) != NULL ||
+                                 access(node_path(path, node, DRAINED_FILE), F_OK) == 0);
+}
+
 static enum outcome refuse_drained(const struct cluster *cluster,
                                    const struct cluster_status *status, const char *verb)
 {
-    char path[NODE_PATH_BYTES];
     FOR_EACH_NODE (node, cluster->members) {
-        if (status->nodes[node].stays_down &&
-            access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
+        if (rolling_is_drained(status, node)) {
             return outcome_fail(OUTCOME_FAILED,
                                 "%s needs node %u, whose host is drained; first: %s host resume %s",
                                 verb, node, command_name(), placement_host(cluster, node));
@@ -184,6 +189,7 @@ static enum outcome start_missing(struct rolling *rolling)
             return blame(rolling, node);
         }
         progress("node %u is down (%s); starting it", node, rolling->status->nodes[node].reason);
+        TRY(operation_step(cluster, rolling->verb, rolling->options));
         enum outcome outcome = start_node(rolling, node, false);
         if (outcome != OUTCOME_OK) {
             return outcome;
@@ -194,11 +200,9 @@ static enum outcome start_missing(struct rolling *rolling)
 
 static enum outcome restart(struct rolling *rolling, unsigned node, bool planned)
 {
+    TRY(operation_step(rolling->cluster, rolling->verb, rolling->options));
     if (planned && rolling->before_stop != NULL) {
-        const enum outcome outcome = rolling->before_stop(rolling, node);
-        if (outcome != OUTCOME_OK) {
-            return outcome;
-        }
+        TRY(rolling->before_stop(rolling, node));
     }
     progress("node %u restarts%s", node,
              cluster_size(rolling->cluster) == 1 ||
@@ -348,40 +352,6 @@ enum outcome rolling_run(struct rolling *rolling)
     return outcome;
 }
 
-/* --- Alone --- */
-
-/* Two at once would stop two nodes at once. */
-enum outcome rolling_lock(const struct cluster *cluster)
-{
-    static bool is_alone; /* until the command ends: `world renew` does both */
-    if (is_alone) {
-        return OUTCOME_OK;
-    }
-    TRY(rolling_lock_another(cluster));
-    is_alone = true;
-    return OUTCOME_OK;
-}
-
-enum outcome rolling_lock_another(const struct cluster *cluster)
-{
-    int descriptor = open("upgrade.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) == 0) {
-        return OUTCOME_OK;
-    }
-    int error = errno;
-    if (descriptor >= 0) {
-        close(descriptor);
-    }
-    return error == EWOULDBLOCK
-               ? outcome_fail(OUTCOME_FAILED,
-                              "another upgrade or resize of %s is in progress, or a cold reboot "
-                              "or a drain or a migration "
-                              "or an import of objects, or a change of its VLAN, nodes or keys",
-                              cluster->shown)
-               : outcome_fail(OUTCOME_FAILED, "cannot lock %s/upgrade.lock: %s", cluster->shown,
-                              strerror(error));
-}
-
 enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status *status,
                            const char *verb, const char *stopped)
 {
@@ -399,7 +369,7 @@ enum outcome rolling_begin(const struct cluster *cluster, struct cluster_status 
                             "changed; look at: %s status %s",
                             verb, command_name(), cluster->shown);
     }
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, verb));
     TRY(refuse_leaving(cluster, verb));
     TRY(refuse_drained(cluster, status, verb));
     TRY(files_require_room(cluster, verb));

@@ -12,7 +12,7 @@
 struct rolling {
     struct cluster *cluster;
     struct cluster_status *status; /* the last one collected */
-    const char *verb, *options;    /* of the command that makes it, for messages */
+    const char *verb, *options;    /* of the command that finishes it (operation_step) */
     bool (*is_changed)(const struct rolling *rolling, unsigned node);
     /* Called before a node of a healthy cluster is stopped; may be NULL. Reports failures. */
     enum outcome (*before_stop)(const struct rolling *rolling, unsigned node);
@@ -31,7 +31,7 @@ struct rolling {
     char reason[STATUS_REASON_BYTES];
 };
 
-/* Take rolling_lock, defer SIGINT and SIGTERM to between two nodes, and collect `status`.
+/* Claim the operation, defer SIGINT and SIGTERM to between two nodes, and collect `status`.
  * NO_QUORUM: the cluster is stopped; `stopped` is the explanation. FAILED: another change is
  * running, space is short, or hosts are unreachable. All are reported.
  * If `stopped` is NULL, a stopped cluster is accepted. */
@@ -48,10 +48,7 @@ MUST_CHECK enum outcome rolling_run(struct rolling *rolling);
 /* Has SIGINT or SIGTERM arrived? For hooks that wait. */
 bool rolling_is_interrupted(void);
 
-/* Exclude other upgrades, resizes and cold reboots until the command ends. FAILED: reported. */
-MUST_CHECK enum outcome rolling_lock(const struct cluster *cluster);
-
-/* The same for each of several clusters, once. */
-MUST_CHECK enum outcome rolling_lock_another(const struct cluster *cluster);
+/* Has `host drain` stopped it? Of an agent before release 0.16, only that directory knows. */
+bool rolling_is_drained(const struct cluster_status *status, unsigned node);
 
 #endif

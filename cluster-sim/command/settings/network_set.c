@@ -1,8 +1,4 @@
-/* `eidolon network set`: changes the world's address, gateway, resolver and MTU.
- *
- * A change gets a higher revision, and goes to the directory and then to all agents. A rolling
- * restart applies it. For a new address all nodes stop first, so that the world never has two.
- * Each run begins with the highest revision that it finds, and so finishes an interrupted one. */
+/* `eidolon network set`: changes the world's address, gateway, resolver and MTU, and the timers. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,14 +6,15 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/network/node_request.h"
+#include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/node_ops.h"
-#include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
-#include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/hand_edit.h"
 #include "cluster-sim/command/state/metal_module.h"
+#include "replicate/agent/member.h"
 
 #define VERB "network set"
 
@@ -33,9 +30,15 @@ static const struct command_option resolver_option = {
 static const struct command_option mtu_option = {
     "--mtu", "BYTES", .help = "the smallest MTU between nodes and clients, or auto",
     .fallback = "unchanged"};
+static const struct command_option heartbeat_option = {
+    "--heartbeat", "MS", .help = "interval of the leader's heartbeats", .fallback = "unchanged"};
+static const struct command_option election_timeout_option = {
+    "--election-timeout", "MS", .help = "how long followers wait for a silent leader",
+    .fallback = "unchanged"};
+static const struct command_option adaptive_option = {
+    "--adaptive-timers", .help = "return to the default timers, which adapt to the network"};
 
-static struct cluster_status status;
-static struct settings_survey survey;
+static struct settings_change change = {.verb = VERB};
 
 /* --- Checks --- */
 
@@ -51,7 +54,7 @@ static bool probe(const struct cluster *cluster, const uint8_t address[4],
     for (unsigned round = 0; round <= PROBES && holder[0] == 0; round++) {
         sleep_ms(round > 0 ? PROBE_MS : 0);
         FOR_EACH_NODE (node, cluster->members) {
-            if (status.nodes[node].answered &&
+            if (change.status.nodes[node].answered &&
                 node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "arp %s", text) ==
                     STATUS_OK &&
                 round > 0) {
@@ -89,19 +92,24 @@ static enum outcome check_addresses(const struct cluster *cluster, const struct 
     return OUTCOME_OK;
 }
 
-static enum outcome check_node(const struct cluster *wanted, unsigned node)
+static enum outcome require_agent(const struct cluster *cluster, unsigned node)
 {
-    static struct metal_module module;
-    struct agent_settings settings;
-    TRY(node_settings_read(wanted, node, &settings));
-    if (node_ops(wanted)->read_settings(wanted, node, &survey.of[node]) != OUTCOME_OK) {
+    struct agent_settings *settings = &change.survey.of[node];
+    if (node_ops(cluster)->read_settings(cluster, node, settings) != OUTCOME_OK) {
         return outcome_fail(OUTCOME_FAILED,
                             VERB " needs the agents of all nodes; nothing was changed; fix node "
                                  "%u, or replace it",
                             node);
     }
-    survey.answered |= node_set_of(node);
-    if (!node_is_bare_metal(&status.nodes[node])) {
+    change.survey.answered |= node_set_of(node);
+    return OUTCOME_OK;
+}
+
+static enum outcome check_node(const struct cluster *wanted, unsigned node)
+{
+    static struct metal_module module;
+    TRY(require_agent(wanted, node));
+    if (!node_is_bare_metal(&change.status.nodes[node])) {
         return OUTCOME_OK;
     }
     TRY(metal_module_make(wanted, node, &module));
@@ -113,31 +121,11 @@ static enum outcome check_node(const struct cluster *wanted, unsigned node)
                                            node, module.why_no_agent);
 }
 
-/* The low bits of a revision are random, so that two simultaneous changes have an order. */
-static enum outcome revise(const struct hosts *hosts, struct agent_settings *target)
-{
-    struct boot_network network = hosts_boot_network(hosts);
-    uint16_t random = 0;
-    int error = secrets_draw_bytes(&random, sizeof random);
-    network.revision = (target->network.revision | UINT16_MAX) + 1 + random;
-    network.history = target->network.history;
-    if (error == 0 &&
-        memcmp(target->world_address, hosts->world_address, sizeof hosts->world_address) != 0) {
-        error = secrets_draw_history(&network);
-    }
-    target->network = network;
-    memcpy(target->world_address, hosts->world_address, sizeof hosts->world_address);
-    return error == 0 ? OUTCOME_OK
-                      : outcome_fail(OUTCOME_FAILED, "no random numbers: %s", strerror(error));
-}
-
-static enum outcome plan(const struct cluster *cluster, const struct hosts_options *options,
-                         struct agent_settings *target)
+static enum outcome plan_network(const struct cluster *cluster, const struct hosts_options *options)
 {
     static struct cluster wanted;
+    struct agent_settings *target = &change.target;
     struct hosts now = cluster->hosts;
-    node_settings_survey(cluster, node_settings_reachable(cluster, &status), &survey);
-    *target = survey.newest;
     if (!hosts_take_network(&now, target->world_address, &target->network)) {
         return outcome_fail(OUTCOME_FAILED, "no node has a valid network; look at: %s status %s",
                             command_name(), cluster->shown);
@@ -152,95 +140,112 @@ static enum outcome plan(const struct cluster *cluster, const struct hosts_optio
         TRY(check_node(&wanted, node));
     }
     TRY(check_addresses(&wanted, &now));
-    return revise(&wanted.hosts, target);
-}
-
-/* --- The change --- */
-
-static enum outcome fail_unfinished(const struct cluster *cluster, unsigned node, const char *why)
-{
-    return outcome_fail(OUTCOME_DEGRADED,
-                        VERB " stopped at node %u: %s; when that is fixed: %s " VERB " %s", node,
-                        why, command_name(), cluster->shown);
-}
-
-/* Stop the nodes that have an earlier address. */
-static enum outcome stop_for_address(struct cluster *cluster, const struct agent_settings *target)
-{
-    bool spared[COMMAND_NODES_MAX + 1] = {false}, stops_any = false;
-    FOR_EACH_NODE (node, cluster->members) {
-        spared[node] = !node_set_has(survey.answered, node) ||
-                       survey.of[node].network.history == target->network.history;
-        stops_any |= !spared[node];
-    }
-    if (!stops_any) {
-        return OUTCOME_OK;
-    }
-    progress("the nodes stop for the new address; programs continue, and their connections end");
-    return node_ops(cluster)->halt_present(cluster, "stopped by `eidolon " VERB "`", spared);
-}
-
-static enum outcome configure(const struct cluster *cluster, unsigned node,
-                              const struct agent_settings *target)
-{
-    struct agent_change change = {survey.of[node], survey.of[node]};
-    if (change.read.network.revision == target->network.revision) {
-        return OUTCOME_OK;
-    }
-    memcpy(change.wanted.world_address, target->world_address, sizeof target->world_address);
-    change.wanted.network = target->network;
-    change.wanted.network.vlan = change.read.network.vlan;
-    if (node_ops(cluster)->configure(cluster, node, &change) != OUTCOME_OK) {
-        return fail_unfinished(cluster, node, "see the error above");
-    }
-    if (status.nodes[node].machine == MACHINE_MEDIUM) {
-        progress("the ISO of node %u has the old network, so it works only with the present disk; "
-                 "replace it: %s image %s %u --iso FILE",
-                 node, command_name(), cluster->shown, node);
-    }
+    const struct boot_network before = target->network;
+    target->network = hosts_boot_network(&wanted.hosts);
+    target->network.revision = before.revision;
+    target->network.history = before.history;
+    memcpy(target->world_address, wanted.hosts.world_address, sizeof target->world_address);
     return OUTCOME_OK;
 }
 
-/* A restart does not help a node whose agent is silent; require_done reports it. */
-static bool needs_no_restart(const struct rolling *rolling, unsigned node)
+/* --- Timers --- */
+
+static bool sets_timers(const struct arguments *arguments)
 {
-    struct settings_survey now;
-    node_settings_survey(rolling->cluster, node_set_of(node), &now);
-    return now.answered == 0 || !now.of[node].needs_restart;
+    return arguments_has(arguments, &heartbeat_option) ||
+           arguments_has(arguments, &election_timeout_option) ||
+           arguments_has(arguments, &adaptive_option);
 }
 
-static enum outcome refuse_unborn(struct cluster *cluster)
+static enum outcome plan_timers(const struct cluster *cluster, const struct arguments *arguments,
+                                struct agent_settings *wanted)
 {
-    return outcome_fail(OUTCOME_FAILED, "the network is set, but there is no world: %s start %s",
-                        command_name(), cluster->shown);
-}
-
-static enum outcome restart_nodes(struct cluster *cluster)
-{
-    struct rolling rolling = {.cluster = cluster,
-                              .status = &status,
-                              .verb = VERB,
-                              .options = "",
-                              .is_changed = needs_no_restart};
-    status_collect(cluster, &status);
-    if (status.leader == 0) {
-        TRY(start_cluster(cluster, START_WHILE_PROGRESS, refuse_unborn));
-        TRY(rolling_begin(cluster, &status, VERB, NULL)); /* takes the signals back */
+    wanted->heartbeat_ms = arguments_number(arguments, &heartbeat_option, wanted->heartbeat_ms);
+    wanted->election_timeout_ms =
+        arguments_number(arguments, &election_timeout_option, wanted->election_timeout_ms);
+    wanted->timers_fixed = !arguments_has(arguments, &adaptive_option);
+    if (!wanted->timers_fixed) {
+        wanted->heartbeat_ms = BOOT_CONFIG_HEARTBEAT_MS;
+        wanted->election_timeout_ms = BOOT_CONFIG_ELECTION_TIMEOUT_MS;
     }
-    const enum outcome outcome = rolling_run(&rolling);
-    return rolling.blamed != 0 ? fail_unfinished(cluster, rolling.blamed, rolling.reason) : outcome;
-}
-
-static enum outcome require_done(const struct cluster *cluster, uint64_t revision)
-{
+    TRY(create_check_timers(wanted->heartbeat_ms, wanted->election_timeout_ms));
     FOR_EACH_NODE (node, cluster->members) {
-        struct agent_settings settings;
-        if (node_ops(cluster)->read_settings(cluster, node, &settings) != OUTCOME_OK ||
-            settings.needs_restart || settings.network.revision != revision) {
-            return fail_unfinished(cluster, node, "it does not confirm these settings");
+        TRY(require_agent(cluster, node));
+        if (change.survey.of[node].heartbeat_ms == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the agent of node %u is older than release 0.16, and cannot "
+                                "change timers; nothing was changed; see: %s help upgrade",
+                                node, command_name());
         }
     }
     return OUTCOME_OK;
+}
+
+/* A follower's timeout must outlast the heartbeats of any leader, old or new. So all nodes first
+ * get the shorter interval and the longer timeout. */
+static void plan_transition(const struct agent_settings *wanted)
+{
+    struct agent_settings *target = &change.target;
+    if (wanted->heartbeat_ms < target->heartbeat_ms) {
+        target->heartbeat_ms = wanted->heartbeat_ms;
+    }
+    if (wanted->election_timeout_ms > target->election_timeout_ms) {
+        target->election_timeout_ms = wanted->election_timeout_ms;
+    }
+    if (target->heartbeat_ms == wanted->heartbeat_ms &&
+        target->election_timeout_ms == wanted->election_timeout_ms) {
+        target->timers_fixed = wanted->timers_fixed;
+    }
+}
+
+/* --- The command --- */
+
+static void describe_options(const struct arguments *arguments)
+{
+    const struct command_option *const options[] = {
+        &address_option,   &gateway_option,          &resolver_option, &mtu_option,
+        &heartbeat_option, &election_timeout_option, &adaptive_option};
+    for (size_t at = 0; at < sizeof options / sizeof options[0]; at++) {
+        const size_t used = strlen(change.options);
+        const bool has_value = options[at] != &adaptive_option;
+        if (arguments_has(arguments, options[at])) {
+            (void)snprintf(change.options + used, sizeof change.options - used, " %s%s%s",
+                           options[at]->name, has_value ? " " : "",
+                           has_value ? arguments_option(arguments, options[at]) : "");
+        }
+    }
+}
+
+static enum outcome check_options(const struct cluster *cluster, const struct arguments *arguments,
+                                  const struct hosts_options *options)
+{
+    struct hosts checked = cluster->hosts;
+    if (arguments_has(arguments, &adaptive_option) &&
+        (arguments_has(arguments, &heartbeat_option) ||
+         arguments_has(arguments, &election_timeout_option))) {
+        return outcome_fail(OUTCOME_USAGE, "--adaptive-timers has its own values; leave it out, or "
+                                           "--heartbeat and --election-timeout");
+    }
+    const bool sets_network = options->world_address != NULL || options->gateway != NULL ||
+                              options->resolver != NULL || options->mtu != NULL;
+    TRY(sets_network || !sets_timers(arguments) ? placement_require_hosts(cluster, VERB)
+                                                : OUTCOME_OK);
+    TRY(hand_edit_refuse(cluster, VERB, options));
+    return sets_network ? hosts_change_network(&checked, options) : OUTCOME_OK;
+}
+
+static void report(const struct cluster *cluster, bool with_timers)
+{
+    const struct hosts_network_text text = hosts_network_text(&cluster->hosts);
+    if (placement_of(cluster)->has_agents) {
+        printf("address %s, gateway %s, resolver %s, MTU %s\n", text.world_address, text.gateway,
+               text.resolver, text.mtu);
+    }
+    if (with_timers) {
+        printf("heartbeat %u ms, election timeout %u ms, %s\n", change.target.heartbeat_ms,
+               change.target.election_timeout_ms,
+               change.target.timers_fixed ? "fixed" : "adaptive");
+    }
 }
 
 static enum outcome run_network_set(struct cluster *cluster, const struct arguments *arguments)
@@ -251,40 +256,45 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
         .resolver = arguments_option(arguments, &resolver_option),
         .mtu = arguments_option(arguments, &mtu_option),
     };
-    struct agent_settings target;
-    struct hosts checked = cluster->hosts;
-    TRY(hand_edit_refuse(cluster, VERB, &options));
-    TRY(hosts_change_network(&checked, &options));
-    TRY(rolling_begin(cluster, &status, VERB, NULL));
-    TRY(plan(cluster, &options, &target));
-    if (rolling_is_interrupted()) {
-        return outcome_fail(OUTCOME_FAILED, "interrupted; nothing was changed");
+    TRY(check_options(cluster, arguments, &options));
+    describe_options(arguments);
+    TRY(rolling_begin(cluster, &change.status, VERB, NULL));
+    TRY(settings_change_read(cluster, &change));
+    TRY(placement_of(cluster)->has_agents ? plan_network(cluster, &options) : OUTCOME_OK);
+    struct agent_settings wanted = change.target;
+    if (sets_timers(arguments)) {
+        TRY(plan_timers(cluster, arguments, &wanted));
+        if (change.status.leader != 0) {
+            plan_transition(&wanted);
+        } else {
+            change.target = wanted;
+        }
     }
-    TRY(stop_for_address(cluster, &target));
-    TRY(node_settings_keep_network(cluster, &target));
-    FOR_EACH_NODE (node, survey.answered) {
-        TRY(configure(cluster, node, &target));
+    TRY(settings_change_store(cluster, &change));
+    TRY(settings_change_restart(cluster, &change));
+    wanted.network = change.target.network;
+    if (!member_has_same_shared(&wanted, &change.target)) {
+        progress("all nodes tolerate both the old and the new timers; each restarts once more");
+        TRY(settings_change_read(cluster, &change));
+        change.target = wanted;
+        TRY(settings_change_store(cluster, &change));
+        TRY(settings_change_restart(cluster, &change));
     }
-    TRY(restart_nodes(cluster));
-    TRY(require_done(cluster, target.network.revision));
-    const struct hosts_network_text text = hosts_network_text(&cluster->hosts);
-    printf("address %s, gateway %s, resolver %s, MTU %s\n", text.world_address, text.gateway,
-           text.resolver, text.mtu);
-    return OUTCOME_OK;
+    report(cluster, sets_timers(arguments));
+    return operation_done(cluster, VERB);
 }
 
 const struct command cmd_network_set = {
     .name = "network set",
     .form = "DIR [OPTIONS]",
-    .summary = "change the world's address, gateway, resolver or MTU",
-    .details =
-        "For a cluster on hosts. Nodes restart one at a time, and connections stay open. For a new "
-        "address all nodes stop: programs continue, but their connections end. A stopped cluster "
-        "is started. If it is interrupted, run it again; without options it only finishes a "
-        "change.",
-    .options = {&address_option, &gateway_option, &resolver_option, &mtu_option},
+    .summary = "change the world's address, gateway, resolver or MTU, or the timers",
+    .details = "A local cluster has only the timers. Nodes restart one at a time, and connections "
+               "stay open. For a new address all nodes stop: programs continue, but their "
+               "connections end. A stopped cluster is started. If it is interrupted, run it again; "
+               "without options it only finishes a change.",
+    .options = {&address_option, &gateway_option, &resolver_option, &mtu_option, &heartbeat_option,
+                &election_timeout_option, &adaptive_option},
     .example = "network set demo --resolver 192.168.1.53",
     .refresh = REFRESH_ALWAYS,
-    .needs = NEEDS_HOSTS,
     .with = run_network_set,
 };

@@ -7,12 +7,13 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/machine_kind.h"
 #include "cluster-sim/command/state/placement.h"
@@ -21,62 +22,24 @@
 static const struct command_option step_option = {
     "--step", .help = "set the world's wall clock to the nodes' time now, forward or back"};
 
-enum { TEXT_BYTES = 32 };
+static struct settings_change change = {.verb = "ntp", .sets = SETS_TIME_SERVER};
 
-static void describe(const struct boot_config *config, char text[TEXT_BYTES])
+/* As the user names it. */
+static const char *describe(struct time_server server, char text[TIME_SERVER_TEXT_BYTES])
 {
-    const uint8_t *address = config->time_server;
-    unsigned port = config->time_server_port[0] | (unsigned)config->time_server_port[1] << 8;
-    if (port == 0) {
-        snprintf(text, TEXT_BYTES, "none");
-    } else {
-        bool here = memcmp(address, private_gateway_address, sizeof config->time_server) == 0;
-        const uint8_t loopback[4] = {127, 0, 0, 1};
-        address = here ? loopback : address;
-        snprintf(text, TEXT_BYTES, "%u.%u.%u.%u:%u", address[0], address[1], address[2], address[3],
-                 port);
+    if (time_server_is_loopback(&server)) {
+        memcpy(server.address, (const uint8_t[]){127, 0, 0, 1}, sizeof server.address);
     }
-}
-
-/* Read the boot configuration of `node`; with `server`, write it with that one. What stands behind
- * the configuration stays. */
-static enum outcome visit(unsigned node, const struct time_server *server, char text[TEXT_BYTES])
-{
-    char path[NODE_PATH_BYTES], content[COMMAND_SMALL_FILE_BYTES_MAX];
-    struct boot_config config;
-    size_t bytes;
-    int error = file_read(node_path(path, node, "boot.conf"), content, sizeof content, &bytes);
-    if (error == 0 && bytes < sizeof config) {
-        return outcome_fail(OUTCOME_FAILED, "%s is damaged", path);
-    }
-    if (error == 0) {
-        memcpy(&config, content, sizeof config);
-        if (server != NULL) {
-            time_server_put(&config, server);
-            config.checksum =
-                hash64(BOOT_CONFIG_MAGIC, &config, offsetof(struct boot_config, checksum));
-            memcpy(content, &config, sizeof config);
-            error = file_write(path, content, bytes);
-        }
-        describe(&config, text);
-    }
-    explicit_bzero(content, sizeof content);
-    explicit_bzero(&config, sizeof config);
-    return error == 0 ? OUTCOME_OK : outcome_fail(OUTCOME_FAILED, "%s: %s", path, strerror(error));
+    return time_server_text(&server, text);
 }
 
 /* A node that is down, or of a release that knows no time server, reads it when it starts. */
 static bool report(unsigned node, const struct time_server *server)
 {
     static struct background_call call;
-    char reported[TEXT_BYTES] = "none";
-    if (server->port != 0) {
-        const uint8_t *at = server->address;
-        snprintf(reported, sizeof reported, "%u.%u.%u.%u:%u", at[0], at[1], at[2], at[3],
-                 server->port);
-    }
-    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "time-server %s", reported) ==
-           STATUS_OK;
+    char text[TIME_SERVER_TEXT_BYTES];
+    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "time-server %s",
+                        time_server_text(server, text)) == STATUS_OK;
 }
 
 static bool is_bare_metal(unsigned node)
@@ -84,107 +47,74 @@ static bool is_bare_metal(unsigned node)
     return machine_kind_recall(node) != MACHINE_HOSTED;
 }
 
-static enum outcome require_bare_metal(const struct cluster *cluster)
+static enum outcome check_hosts(const struct cluster *cluster, const struct time_server *server)
 {
-    static struct cluster_status status;
-    status_collect(cluster, &status); /* learns what the nodes run on */
+    node_set hosted = 0;
+    TRY(time_server_check_for_hosts(server));
+    status_collect(cluster, &change.status); /* learns what the nodes run on */
     FOR_EACH_NODE (node, cluster->members) {
-        if (is_bare_metal(node)) {
-            return agents_require_current(cluster, &status, "ntp", false);
-        }
+        hosted |= is_bare_metal(node) ? 0 : node_set_of(node);
     }
-    return outcome_fail(OUTCOME_USAGE,
-                        "%s has no bare-metal node yet, and other nodes take the time from their "
-                        "hosts' clocks; let the hosts ask a time server",
-                        cluster->shown);
-}
-
-/* The agent stores it, whether the node runs or not. */
-static enum outcome tell_agent(const struct cluster *cluster, unsigned node, const char *shown)
-{
-    static struct background_call call;
-    if (!is_bare_metal(node)) {
+    if (hosted == cluster->members) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "%s has no bare-metal node yet, and other nodes take the time from "
+                            "their hosts' clocks; let the hosts ask a time server",
+                            cluster->shown);
+    }
+    TRY(agents_require_current(cluster, &change.status, "ntp", false));
+    FOR_EACH_NODE (node, hosted) {
         progress("node %u is not known as bare metal, so it keeps using its host's clock", node);
-    } else if (node_request(&call, node, COMMAND_AGENT_END_MS, "agent set-time-server %s", shown) !=
-               STATUS_OK) {
-        return outcome_fail(OUTCOME_DEGRADED,
-                            "ntp failed at node %u: %s; when that is fixed: %s ntp %s %s", node,
-                            call.sentence, command_name(), cluster->shown, shown);
     }
     return OUTCOME_OK;
 }
 
-static enum outcome set_by_agents(struct cluster *cluster, const char *text)
+static enum outcome set_server(struct cluster *cluster, const char *text)
 {
     struct time_server server;
-    char shown[TEXT_BYTES] = "none", path[NODE_PATH_BYTES];
+    char shown[TIME_SERVER_TEXT_BYTES];
     TRY(time_server_parse(text, &server));
-    TRY(time_server_check_for_hosts(&server));
-    TRY(require_bare_metal(cluster));
-    TRY(cluster_lock(cluster));
+    TRY(placement_of(cluster)->has_agents ? check_hosts(cluster, &server) : OUTCOME_OK);
+    TRY(operation_claim(cluster, "ntp"));
+    TRY(settings_change_read(cluster, &change));
+    if (settings_change_is_pending(&change)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "ntp refused: a change of settings is unfinished; first: %s network "
+                            "set %s",
+                            command_name(), cluster->shown);
+    }
+    (void)snprintf(change.options, sizeof change.options, " %s", describe(server, shown));
+    change.target.time_server = server;
+    TRY(settings_change_store(cluster, &change));
     FOR_EACH_NODE (node, cluster->members) {
-        TRY(visit(node, &server, shown));
-        const int error = bundle_write(cluster, node, node_path(path, node, "kernel.elf"));
-        if (error != 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "cannot write the bundle of node %u: %s; no node was told", node,
-                                strerror(error));
-        }
-    }
-    enum outcome outcome = OUTCOME_OK;
-    FOR_EACH_NODE (node, cluster->members) {
-        outcome = tell_agent(cluster, node, shown) == OUTCOME_OK ? outcome : OUTCOME_DEGRADED;
-    }
-    puts(shown);
-    return outcome;
-}
-
-/* `text` NULL: print it. */
-static enum outcome command_ntp(struct cluster *cluster, const char *text)
-{
-    struct time_server server = {0};
-    char shown[TEXT_BYTES] = "none";
-    if (text != NULL && placement_of(cluster)->has_agents) {
-        return set_by_agents(cluster, text);
-    }
-    enum outcome outcome = text == NULL ? OUTCOME_OK : time_server_parse(text, &server);
-    FOR_EACH_NODE (node, cluster->members) {
-        if (outcome != OUTCOME_OK) {
-            break;
-        }
-        outcome = visit(node, text == NULL ? NULL : &server, shown);
-    }
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    FOR_EACH_NODE (node, cluster->members) {
-        if (text == NULL) {
-            break;
-        }
         if (qemu_running(node, NULL) && !report(node, &server)) {
             fprintf(stderr, "node %u takes it when it starts next\n", node);
         }
     }
-    puts(shown);
+    return operation_done(cluster, "ntp");
+}
+
+/* `text` NULL: only print it. */
+static enum outcome command_ntp(struct cluster *cluster, const char *text)
+{
+    struct agent_settings settings;
+    char shown[TIME_SERVER_TEXT_BYTES];
+    TRY(text != NULL ? set_server(cluster, text) : OUTCOME_OK);
+    TRY(node_settings_read(cluster, cluster_first_node(cluster), &settings));
+    puts(describe(settings.time_server, shown));
     return OUTCOME_OK;
 }
 
 /* The server may have been corrected since the nodes asked it last. */
 static enum outcome ask_server_again(const struct cluster *cluster)
 {
-    struct time_server server = {0};
-    char text[TEXT_BYTES] = "none";
-    enum outcome outcome = visit(cluster_first_node(cluster), NULL, text);
-    outcome = outcome == OUTCOME_OK ? time_server_parse(text, &server) : outcome;
-    FOR_EACH_NODE (node, cluster->members) {
-        if (server.port == 0) {
-            break;
-        }
+    struct agent_settings settings;
+    TRY(node_settings_read(cluster, cluster_first_node(cluster), &settings));
+    FOR_EACH_NODE (node, settings.time_server.port != 0 ? cluster->members : 0) {
         if (is_bare_metal(node) || qemu_running(node, NULL)) {
-            (void)report(node, &server); /* a majority is enough */
+            (void)report(node, &settings.time_server); /* a majority is enough */
         }
     }
-    return outcome;
+    return OUTCOME_OK;
 }
 
 /* Step the world's wall clock to the nodes' time, and print that. */

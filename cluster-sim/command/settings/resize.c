@@ -1,10 +1,7 @@
 #include "cluster-sim/command/settings/resize.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
@@ -15,11 +12,14 @@
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
+#include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/status/status_cores.h"
@@ -41,7 +41,7 @@ static const struct command_option cores_option = {
     "--cores", "N", .help = "processor cores of each node, 1 to 16; they may also become fewer",
     .fallback = "unchanged"};
 
-enum { LOOK_MS = 100, OPTIONS_BYTES = 128 };
+enum { LOOK_MS = 100, OPTIONS_BYTES = OPERATION_SIZES_BYTES };
 
 static struct cluster_status status;
 static bool is_unresponsive; /* the world: only the nodes change, for a cold reboot */
@@ -270,9 +270,10 @@ static enum outcome grow_world(const struct cluster *cluster)
         if (status.host != 0 &&
             node_request(&call, status.host, COMMAND_MANAGEMENT_DEADLINE_MS, "grow") == STATUS_OK) {
             report(cluster);
-            return OUTCOME_OK;
+            return operation_done(cluster, "resize");
         }
         if (status.host != 0 && call.status == STATUS_UNSUPPORTED) {
+            TRY(operation_done(cluster, "resize"));
             return outcome_fail(OUTCOME_FAILED,
                                 "all nodes have room, but the world's code is too old for this "
                                 "size; run `%s upgrade %s`, then this command again",
@@ -304,17 +305,16 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                             rolling.blamed, rolling.reason, command_name(), cluster->shown,
                             options);
     }
-    if (outcome == OUTCOME_OK) {
-        unlink(RESIZING_FILE);
-        advise_media(cluster);
-    }
-    if (outcome == OUTCOME_OK && is_unresponsive) {
+    TRY(outcome);
+    TRY(settings_change_note_sizes(cluster, options));
+    advise_media(cluster);
+    if (is_unresponsive) {
         printf("the nodes have these sizes; the world does not answer, and gets them by: %s world "
                "reboot %s --cold\n",
                command_name(), cluster->shown);
-        return OUTCOME_OK;
+        return operation_done(cluster, "resize");
     }
-    return outcome == OUTCOME_OK ? grow_world(cluster) : outcome;
+    return grow_world(cluster);
 }
 
 /* --- Without a quorum --- */
@@ -361,7 +361,7 @@ static enum outcome change_memory_of(struct cluster *cluster, unsigned node)
 }
 
 /* No world runs, perhaps for lack of RAM, so no node waits for another. */
-static enum outcome change_memory(struct cluster *cluster, bool was_unfinished)
+static enum outcome change_memory(struct cluster *cluster, const char *options, bool was_unfinished)
 {
     unsigned missed = 0;
     FOR_EACH_NODE (node, cluster->members) {
@@ -376,11 +376,12 @@ static enum outcome change_memory(struct cluster *cluster, bool was_unfinished)
                             "fixed: %s resize %s --memory %u",
                             missed, command_name(), cluster->shown, cluster->memory_mib);
     }
-    if (!was_unfinished) {
-        unlink(RESIZING_FILE);
-    }
     report(cluster);
-    return OUTCOME_OK;
+    if (was_unfinished) {
+        return OUTCOME_OK;
+    }
+    TRY(settings_change_note_sizes(cluster, options));
+    return operation_done(cluster, "resize");
 }
 
 /* --- The options --- */
@@ -457,23 +458,24 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     larger = *cluster;
     TRY(plan(&larger, request));
     TRY(check_own_memory(&larger));
-    TRY(rolling_begin(cluster, &status, "resize",
+    TRY(is_only_memory(request) ? operation_claim_repair(cluster, "resize")
+                                : operation_claim(cluster, "resize"));
+    const bool was_unfinished = operation_is_unfinished(cluster, cluster->members, OPERATION_SIZES);
+    /* Some nodes may have the new sizes already, from another directory. */
+    TRY(rolling_begin(was_unfinished ? &larger : cluster, &status, "resize",
                       is_only_memory(request) ? NULL : "it grows while it runs"));
     const bool has_no_quorum =
         is_only_memory(request) && !status.undeployed && !finds_leader(cluster);
-    const bool was_unfinished = access(RESIZING_FILE, F_OK) == 0;
     if (!has_no_quorum) {
         TRY(check(cluster, &larger));
         TRY(check_cores(cluster, &larger));
     }
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
-    int error = file_write(RESIZING_FILE, "", 0);
-    error = error != 0 ? error : cluster_write(&larger, "cluster");
-    if (error != 0) {
-        return outcome_fail(OUTCOME_FAILED, "cannot write %s/cluster: %s", cluster->shown,
-                            strerror(error));
-    }
-    TRY(has_no_quorum ? change_memory(&larger, was_unfinished) : resize(&larger, options));
+    TRY(operation_step(cluster, "resize",
+                       was_unfinished ? operation_sizes_options(&larger, options) : options));
+    const int error = cluster_write(&larger, "cluster");
+    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
+    TRY(has_no_quorum ? change_memory(&larger, options, was_unfinished) : resize(&larger, options));
     if (request->cores != 0) {
         report_cores(&larger);
     }

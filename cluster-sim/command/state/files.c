@@ -109,7 +109,9 @@ static const char *const cluster_files[] = {
     "kernel.next.new",
     "kernel.spare",
     "kernel.spare.new",
-    "upgrade.lock",
+    OPERATION_LOCK_FILE,
+    OPERATION_FILE,
+    (OPERATION_FILE ".new"),
     RESIZING_FILE,
     (RESIZING_FILE ".new"),
     "first-world",
@@ -152,6 +154,7 @@ static const char *const node_files[] = {
     "first-disk.new", ERASED_DISK_FILE, "machine",
     "machine.new",    INSTALLING_FILE,  (INSTALLING_FILE ".new"),
     DRAINED_FILE,     "drained.new",    REMOVED_DISK_FILE,
+    CHANGED_FILE,     "changed.new",
 };
 enum {
     CLUSTER_FILES = sizeof cluster_files / sizeof cluster_files[0],

@@ -4,7 +4,9 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-#define RESIZING_FILE "resizing" /* exists while DIR/cluster has sizes that nodes may lack */
+#define OPERATION_FILE "operation"         /* operation_file.h */
+#define OPERATION_LOCK_FILE "upgrade.lock" /* nodes/operation.h */
+#define RESIZING_FILE "resizing"           /* an unfinished resize before release 0.16 */
 #define SYSTEM_FILE "system.tar"
 #define SETTINGS_FILE "system.settings" /* in the cluster's directory */
 /* A tar that sets a cloned world's hostname. `start` unpacks it there, then deletes it. */
@@ -17,7 +19,8 @@
 #define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
-#define DRAINED_FILE "drained"             /* in nodeN: `host drain` has stopped the node */
+#define CHANGED_FILE "changed"             /* in nodeN: it runs with older settings */
+#define DRAINED_FILE "drained"             /* in nodeN: rolling_is_drained */
 #define ROSTER_FILE "roster"
 #define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster/adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */

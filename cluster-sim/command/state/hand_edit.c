@@ -11,6 +11,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/node_module.h"
+#include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "include/disk_format.h"
@@ -186,7 +187,9 @@ enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
                               const struct hosts_options *network)
 {
     const struct values edited = values_of(cluster);
-    const bool resizes = strcmp(verb, "resize") == 0 || access(RESIZING_FILE, F_OK) == 0;
+    struct agent_operation record;
+    operation_file_recall(cluster, &record);
+    const bool resizes = strcmp(verb, "resize") == 0 || record.unfinished[OPERATION_SIZES][0] != 0;
     bool is_accepted[KEYS] = {
         [WORLD_MIB] = resizes,
         [PROGRAM_MIB] = resizes,

@@ -73,5 +73,6 @@ int node_module_read(unsigned node, struct node_module *module)
 int node_module_write(struct node_module *module)
 {
     char path[NODE_PATH_BYTES];
-    return node_module_store(node_path(path, module->parts.config.node_number, "boot.conf"), module);
+    return node_module_store(node_path(path, module->parts.config.node_number, "boot.conf"),
+                             module);
 }

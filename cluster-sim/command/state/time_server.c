@@ -55,6 +55,14 @@ enum outcome time_server_parse(const char *text, struct time_server *out)
     return OUTCOME_OK;
 }
 
+const char *time_server_text(const struct time_server *server, char text[TIME_SERVER_TEXT_BYTES])
+{
+    const uint8_t *at = server->address;
+    (void)snprintf(text, TIME_SERVER_TEXT_BYTES, server->port != 0 ? "%u.%u.%u.%u:%u" : "none",
+                   at[0], at[1], at[2], at[3], server->port);
+    return text;
+}
+
 bool time_server_is_loopback(const struct time_server *server)
 {
     return memcmp(server->address, private_gateway_address, sizeof server->address) == 0;

@@ -8,17 +8,18 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "include/agent_settings.h"
 
 struct boot_config;
 
-struct time_server {
-    uint8_t address[4];
-    uint16_t port; /* 0: there is none */
-};
+enum { TIME_SERVER_TEXT_BYTES = 32 };
 
 /* Parse an IPv4 ADDRESS[:PORT], or `none`. The nodes reach a server on this machine at their
  * gateway's address. USAGE: reported. */
 MUST_CHECK enum outcome time_server_parse(const char *text, struct time_server *out);
+
+/* ADDRESS:PORT as the nodes reach it, or `none`. Returns `text`. */
+const char *time_server_text(const struct time_server *server, char text[TIME_SERVER_TEXT_BYTES]);
 
 /* Is it on this machine's loopback interface, which only a local cluster reaches? */
 bool time_server_is_loopback(const struct time_server *server);

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/status/status_health.h"
 
-enum { ADVICE_BYTES = 512, EXPANDED_BYTES = 8 * PATH_MAX };
+enum { ADVICE_BYTES = 2048, EXPANDED_BYTES = 8 * PATH_MAX };
 
 /* --- Deriving --- */
 
@@ -141,7 +141,7 @@ static bool is_word(const char *text, const char *at, const char *word)
 {
     const size_t bytes = strlen(word);
     return at >= text + 2 && at[-1] == ' ' && strncmp(at, word, bytes) == 0 &&
-           strchr(" ;\n", at[bytes]) != NULL;
+           strchr(" ;/\n", at[bytes]) != NULL;
 }
 
 const char *status_conditions_expand(const struct cluster *cluster, const char *text,
@@ -164,7 +164,7 @@ const char *status_conditions_expand(const struct cluster *cluster, const char *
             piece = digits;
         }
         used += (size_t)snprintf(expanded + used, sizeof expanded - used, "%s", piece);
-        at += piece == letter ? 1 : strcspn(at, " ;\n");
+        at += piece == letter ? 1 : strcspn(at, " ;/\n");
     }
     return expanded;
 }

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/status/status_health.h"
+#include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_kernel.h"
 #include "cluster-sim/command/status/status_members.h"
@@ -182,6 +183,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
         printf(": %s", status->world_reason);
     }
     printf("\n");
+    status_operation_print(status);
     status_print_members(cluster, status);
     print_releases(cluster, status);
     print_accelerators(cluster, status);
@@ -298,6 +300,7 @@ void status_print_json(const struct cluster *cluster, const struct cluster_statu
     printf("]");
     status_print_roster_json(cluster, status);
     status_past_print(status);
+    status_operation_print_json(status);
     status_conditions_print_json(cluster, status);
     printf("}\n");
 }

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/placement.h"
@@ -36,7 +37,7 @@ static const struct command_option finalize_option = {
 #define KERNEL_SPARE "kernel.spare"
 
 static struct cluster_status status;
-static char options[PATH_MAX + sizeof " --to "]; /* as they were typed */
+static char options[PATH_MAX + sizeof " --to "]; /* that finish it from any directory */
 
 /* Is KERNEL_BEFORE the target? Then it must stay until all nodes run it, so that the command can be
  * repeated, and KERNEL_SPARE is the way back. Otherwise KERNEL_SPARE is the previous KERNEL_BEFORE,
@@ -144,16 +145,19 @@ static enum outcome keep_previous_kernel(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-/* After the nodes have changed or failed to: see `is_undo`. */
-static void settle_spare(const struct cluster *cluster, bool is_done)
+static bool all_run_previous(const struct cluster *cluster)
 {
-    bool is_unchanged = !is_done;
     FOR_EACH_NODE (node, cluster->members) {
-        if (!is_unchanged) {
-            break;
+        if (!runs(cluster, node, previous_kernel_path())) {
+            return false;
         }
-        is_unchanged = runs(cluster, node, previous_kernel_path());
     }
+    return true;
+}
+
+/* After the nodes have changed or failed to: see `is_undo`. */
+static void settle_spare(bool is_done, bool is_unchanged)
+{
     if (is_undo && !is_done && !is_unchanged) {
         return; /* for the command that finishes it */
     }
@@ -365,24 +369,30 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     if (change.blamed != 0) {
         outcome = go_back(cluster, &change);
     }
-    settle_spare(cluster, outcome == OUTCOME_OK);
+    const bool is_unchanged = outcome != OUTCOME_OK && all_run_previous(cluster);
+    settle_spare(outcome == OUTCOME_OK, is_unchanged);
     if (outcome == OUTCOME_OK) {
         TRY(upgrade_metal_finish(&change));
         report_done(cluster, changed);
         suggest_finalize(cluster);
         report_old_background(cluster);
+        /* If the world refuses the new code, a repetition cannot finish that either. */
+        outcome = cluster->world_program == BOOT_WORLD_LINUX ? upgrade_world(cluster, &status)
+                                                             : OUTCOME_OK;
+    } else if (!is_unchanged) {
+        return outcome;
     }
-    return outcome == OUTCOME_OK && cluster->world_program == BOOT_WORLD_LINUX
-               ? upgrade_world(cluster, &status)
-               : outcome;
+    TRY(operation_done(cluster, "upgrade"));
+    return outcome;
 }
 
 enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
 {
     if (named != NULL) {
-        char word[PATH_MAX];
-        text_shell_word(word, sizeof word, named);
+        char path[PATH_MAX], word[PATH_MAX];
+        text_shell_word(word, sizeof word, cluster_resolve(cluster, named, path) ? path : named);
         (void)snprintf(options, sizeof options, " --to %s", word);
+        TRY(operation_claim_repair(cluster, "upgrade")); /* it may be a rollback */
     }
     enum outcome outcome = rolling_begin(cluster, &status, "upgrade",
                                          "it takes the release of the command that starts it");

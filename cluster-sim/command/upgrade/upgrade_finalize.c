@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background.h"
 #include "cluster-sim/command/network/node_request.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 
 enum { POLL_MS = 100 };
@@ -55,6 +56,7 @@ static unsigned find_pending(const struct cluster *cluster)
 enum outcome upgrade_finalize(const struct cluster *cluster)
 {
     static struct background_call call;
+    TRY(operation_claim(cluster, "upgrade --finalize"));
     TRY(rolling_begin(cluster, &status, "upgrade", "only running nodes can be finalized"));
     (void)signal(SIGINT, SIG_DFL); /* the nodes finish by themselves */
     (void)signal(SIGTERM, SIG_DFL);

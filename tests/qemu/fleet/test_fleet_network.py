@@ -60,13 +60,12 @@ class Network(host_site.Site):
         self.assertIn(self.worlds["plant"], self.shell("plant", "ip address"))
         self.assertIn("42", self.done("ssh", "plant", "--", "print(6 * 7)"))
 
-    def test_older_copy_is_refused_until_status_updates_it(self):
+    def test_bundle_of_an_older_copy_is_refused_until_status_updates_it(self):
         self.deploy("a")
         shutil.copytree(self.place / "plant", self.place / "copy",
                         ignore=shutil.ignore_patterns("*.sock", "control", "*.pid"))
         install = f"eidolon node install {self.place}/copy/*.node --bridge br0"
         self.assertExit(self.change("--gateway", self.network.address()), OK, "does not answer")
-        self.assertExit(self.eidolon("deploy", "copy"), FAILED, "another network")
         self.assertExit(self.on_host(self.hosts[0], install), FAILED, "another network")
         self.done("resize", "plant", "--size", "1G")
         self.done("node", "set", "plant", 1, "--lead", "prefer")

@@ -56,13 +56,11 @@ class OlderCopy(test_hosts.Hosts):
         return host.run(EIDOLON, "node", "run", os.path.join(copy, f"{host.address}.node"),
                         "--bridge", "br0", "--folder", self.files(host), *options)
 
-    def assert_refused(self, copy, words):
+    def assert_refused_until_updated(self, copy):
         before = self.on_host()
-        for verb, *options in (("deploy",), ("upgrade",), ("resize", "--disk", "8192")):
-            result = self.eidolon(verb, copy, *options)
-            self.assertExit(result, FAILED, "out of date", words)
-            self.assertNotIn("ssh was run", result.stderr)
-        self.assertExit(self.run_bundle(copy), FAILED, "out of date", words)
+        self.assertExit(self.run_bundle(copy), FAILED, "out of date", "other sizes")
+        self.assertExit(self.eidolon("deploy", copy), OK, "now has theirs", "ssh was run")
+        self.assertExit(self.run_bundle(copy), FAILED, "runs on this host already")
         self.assertEqual(self.on_host(), before)
 
     def test_memory_of_a_stopped_node_changes(self):
@@ -75,27 +73,21 @@ class OlderCopy(test_hosts.Hosts):
     def test_copy_from_before_a_resize_is_refused_until_it_is_updated(self):
         first = self.copy_directory("first")
         self.assertExit(self.eidolon("resize", self.directory, "--size", "1G"), OK)
-        self.assert_refused(first, "other sizes")
         shutil.copytree(self.copy_directory("kept"), os.path.join(first, "old-world"))
         self.assertExit(self.eidolon("world", "renew", first, "--back"), FAILED, "out of date")
-        second = self.copy_directory("second")
-        self.assertExit(self.eidolon("resize", self.directory, "--memory", "448"), OK)
-        self.assert_refused(second, "other sizes")
         elsewhere = self.copy_directory("elsewhere")
         shutil.copy(os.path.join(first, "cluster"), elsewhere)
+        self.assert_refused_until_updated(first)
+        second, third = self.copy_directory("second"), self.copy_directory("third")
+        self.assertExit(self.eidolon("resize", self.directory, "--memory", "448"), OK)
+        self.assert_refused_until_updated(second)
         os.unlink(os.path.join(elsewhere, "lock"))  # so only the hosts can tell that it is a copy
         for options, code in ((), FAILED), (("--leave-hosts",), OK):
             result = self.eidolon("destroy", elsewhere, *options)
             self.assertExit(result, code, "out of date")
             self.assertNotIn("ssh was run", result.stderr)
         self.assertExit(self.eidolon("deploy", self.directory), OK, "ssh was run")
-        self.assertExit(self.eidolon("deploy", second, "--force"), OK, "ssh was run")
-
-        for name, content in self.on_host().items():
-            with open(os.path.join(first, name), "wb") as file:
-                file.write(content)
-        self.assertExit(self.eidolon("deploy", first), OK, "ssh was run")
-        self.assertExit(self.run_bundle(first), FAILED, "runs on this host already")
+        self.assertExit(self.eidolon("deploy", third, "--force"), OK, "ssh was run")
         self.wait_state("ok")
 
     @on_qemu

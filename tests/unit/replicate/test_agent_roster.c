@@ -41,7 +41,7 @@ static uint64_t booted_generation(void)
 static struct agent_change read_settings(void)
 {
     struct agent_settings now;
-    expect("agent settings", "data ");
+    expect("agent settings all", "data ");
     assert_int_equal(sodium_base642bin((uint8_t *)&now, sizeof now, fake.reply + 5,
                                        strcspn(fake.reply + 5, "\n"), NULL, NULL, NULL, BASE64),
                      0);
@@ -50,7 +50,7 @@ static struct agent_change read_settings(void)
 
 static void configure(const struct agent_change *change, const char *part)
 {
-    char line[512] = "agent configure ";
+    char line[1024] = "agent configure ";
     sodium_bin2base64(line + 16, sizeof line - 16, (const uint8_t *)change, sizeof *change, BASE64);
     expect(line, part);
 }
@@ -211,8 +211,8 @@ static void test_agent_configure_applies_once_and_at_the_next_boot(void **state)
 static void test_agent_configure_refuses_what_the_node_cannot_have(void **state)
 {
     (void)state;
-    struct agent_change bad[9];
-    for (unsigned at = 0; at < 9; at++) {
+    struct agent_change bad[11];
+    for (unsigned at = 0; at < 11; at++) {
         bad[at] = read_settings();
         bad[at].wanted.network.revision++;
     }
@@ -225,10 +225,50 @@ static void test_agent_configure_refuses_what_the_node_cannot_have(void **state)
     bad[6].wanted.disk_mib++;
     bad[7].wanted.cores++;
     bad[8].wanted.cores_limit = 1;
-    for (unsigned at = 0; at < 9; at++) {
+    bad[9].wanted.heartbeat_ms = bad[9].wanted.election_timeout_ms;
+    bad[10].wanted.reserved[0] = 1;
+    for (unsigned at = 0; at < 11; at++) {
         configure(&bad[at], "error REFUSED");
     }
     expect("agent configure AAAA", "error INVALID");
+}
+
+static void test_agent_configure_time_server_needs_no_restart_but_timers_do(void **state)
+{
+    (void)state;
+    struct agent_change change = read_settings();
+    change.wanted.time_server = (struct time_server){{192, 168, 1, 1}, 123};
+    change.wanted.network.revision++;
+    configure(&change, "ok\n");
+    change = read_settings();
+    assert_false(change.read.needs_restart);
+    change.wanted.election_timeout_ms = 5000;
+    configure(&change, "error STALE");
+    change.wanted.network.revision++;
+    configure(&change, "ok\n");
+    assert_true(read_settings().read.needs_restart);
+    power_cycle(FAKE_AGENT_DROP_ALL);
+    assert_int_equal(booted_module().config.election_timeout_ms, 5000);
+    assert_int_equal(booted_module().config.time_server_port[0], 123);
+}
+
+static void test_agent_configure_in_the_short_form_keeps_the_timers(void **state)
+{
+    (void)state;
+    uint8_t halves[2][AGENT_SETTINGS_SHORT_BYTES];
+    char line[512] = "agent configure ";
+    struct agent_change change = read_settings();
+    expect("agent settings", "data ");
+    assert_int_equal(sodium_base642bin(halves[0], sizeof halves[0], fake.reply + 5,
+                                       strcspn(fake.reply + 5, "\n"), NULL, NULL, NULL, BASE64),
+                     0);
+    change.wanted.network.revision++;
+    memcpy(halves[1], &change.wanted, sizeof halves[1]);
+    sodium_bin2base64(line + 16, sizeof line - 16, halves[0], sizeof halves, BASE64);
+    expect(line, "ok\n");
+    const struct agent_settings now = read_settings().read;
+    assert_int_equal(now.network.revision, change.wanted.network.revision);
+    assert_int_equal(now.heartbeat_ms, change.read.heartbeat_ms);
 }
 
 int main(void)
@@ -245,6 +285,8 @@ int main(void)
         AGENT_TEST(test_agent_roster_finds_its_seed_after_a_rival_has_sent_another),
         AGENT_TEST(test_agent_configure_applies_once_and_at_the_next_boot),
         AGENT_TEST(test_agent_configure_refuses_what_the_node_cannot_have),
+        AGENT_TEST(test_agent_configure_time_server_needs_no_restart_but_timers_do),
+        AGENT_TEST(test_agent_configure_in_the_short_form_keeps_the_timers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

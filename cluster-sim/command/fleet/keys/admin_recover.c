@@ -13,7 +13,7 @@
 #include "cluster-sim/command/fleet/keys/rotate.h"
 #include "cluster-sim/command/fleet/keys/survey.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/nodes/roster/client.h"
@@ -189,7 +189,7 @@ static enum outcome recover_key(struct recovery *job, const char *path, const ch
     if (host != NULL && !has_agents) {
         return outcome_fail(OUTCOME_USAGE, "%s has no hosts; leave HOST out", cluster->shown);
     }
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, VERB));
     const int error = ssh_keys_read_owner(&job->admin);
     if (error != 0 && error != ENOENT) {
         return outcome_fail(OUTCOME_FAILED,

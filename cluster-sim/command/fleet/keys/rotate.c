@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/disk.h"
@@ -141,7 +142,7 @@ enum outcome rotate_begin(struct cluster *cluster, struct cluster_status *status
                           struct roster_draft *draft)
 {
     if (!placement_of(cluster)->has_agents) {
-        TRY(rolling_lock(cluster));
+        TRY(operation_claim(cluster, verb));
         TRY(roster_client_refresh(cluster, status));
         FOR_EACH_NODE (node, cluster->members) {
             const struct node_status *about = &status->nodes[node];

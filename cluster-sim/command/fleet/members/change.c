@@ -12,7 +12,7 @@
 #include "cluster-sim/command/fleet/members/members.h"
 #include "cluster-sim/command/fleet/members/wait.h"
 #include "cluster-sim/command/nodes/move.h"
-#include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -34,7 +34,19 @@ struct change {
     struct plan_facts facts; /* its members follow each step */
     struct journal journal;
     unsigned steps_done;
+    bool is_refused; /* its first roster was offered, and is not committed */
 };
+
+static const char *verb_of(const struct change *change)
+{
+    return verbs[change->request->verb];
+}
+
+/* What follows DIR, with its space. */
+static const char *options_of(const struct change *change)
+{
+    return change->words + strlen(verb_of(change)) + strlen(" DIR");
+}
 
 static const struct roster_report *leader_report(const struct change *change)
 {
@@ -132,7 +144,7 @@ static enum outcome ask_user(const struct member_plan *plan)
 static enum outcome make_plan(struct change *change)
 {
     struct journal *journal = &change->journal;
-    const char *verb = verbs[change->request->verb];
+    const char *verb = verb_of(change);
     char refusal[PLAN_REFUSAL_BYTES];
     TRY(await_steady_state(change));
     memset(journal, 0, sizeof *journal);
@@ -286,6 +298,12 @@ static enum outcome choose_plan(struct change *change)
     const bool is_same = strcmp(journal->request, change->words) == 0;
     const bool is_valid =
         member_plan_locate(&journal->plan, change->facts.members, &change->steps_done);
+    if (!operation_is_unfinished(change->cluster, change->cluster->members, OPERATION_MEMBERS) &&
+        (!is_valid || change->steps_done == journal->plan.step_count)) {
+        warn_of_leftovers(change); /* it has ended, perhaps in another directory */
+        TRY(journal_remove(change->cluster));
+        return make_plan(change);
+    }
     if (is_same && change->steps_done > 0) {
         return continue_plan(change);
     }
@@ -297,6 +315,7 @@ static enum outcome choose_plan(struct change *change)
     }
     warn_of_leftovers(change);
     if (is_same && !is_valid) {
+        TRY(operation_done(change->cluster, verb_of(change)));
         TRY(journal_remove(change->cluster));
         return outcome_fail(OUTCOME_FAILED,
                             "the nodes have changed since this command was interrupted; look at "
@@ -323,8 +342,11 @@ static enum outcome commit_step(struct change *change)
         TRY(wait_copied(change->cluster, &change->status, plan->departing));
         TRY(dispose(change, departing_metal(plan)));
     }
+    TRY(operation_step(change->cluster, verb_of(change), options_of(change)));
     member_plan_apply(plan, step, change->facts.members);
+    change->is_refused = step == 0;
     TRY(members_commit(change->cluster, &change->status, &change->draft, change->facts.members));
+    change->is_refused = false;
     change->steps_done++;
     FOR_EACH_NODE (node, step == 0 ? plan->joining : 0) {
         progress("node %u joins%s", node,
@@ -434,26 +456,29 @@ static enum outcome confirm_unchanged(struct change *change)
 
 static enum outcome run_change(struct change *change)
 {
-    /* New hosts get DIR's sizes and network, which can only be refreshed before the lock. */
-    if (placement_of(change->cluster)->has_agents && change->request->verb != PLAN_REMOVE &&
-        node_identity_here() == 0) {
-        TRY(roster_client_refresh(change->cluster, &change->status));
-        node_settings_refresh(change->cluster, &change->status);
+    /* New hosts get DIR's settings, which can only be refreshed before the claim. */
+    if (placement_of(change->cluster)->has_agents && change->request->verb != PLAN_REMOVE) {
+        TRY(roster_client_update(change->cluster));
     }
-    TRY(roster_client_begin(change->cluster, &change->status, verbs[change->request->verb],
-                            &change->draft));
+    TRY(roster_client_begin(change->cluster, &change->status, verb_of(change), &change->draft));
     TRY(members_read(&change->draft, &change->status, &change->facts));
-    TRY(choose_plan(change));
-    if (change->journal.plan.step_count == 0) {
-        return confirm_unchanged(change);
+    enum outcome outcome = choose_plan(change);
+    if (outcome == OUTCOME_OK && change->journal.plan.step_count == 0) {
+        TRY(confirm_unchanged(change));
+        return operation_drop(change->cluster, verb_of(change), options_of(change));
     }
-    const enum outcome outcome = run_plan(change);
+    outcome = outcome == OUTCOME_OK ? run_plan(change) : outcome;
+    /* Its node is gone, or the leader has refused its first roster. */
+    if (outcome == OUTCOME_NOT_FOUND || (outcome == OUTCOME_FAILED && change->is_refused)) {
+        TRY(operation_drop(change->cluster, verb_of(change), options_of(change)));
+    }
     if (outcome != OUTCOME_OK) {
         advise_after_failure(change);
         return outcome;
     }
     /* In this order, a command that has printed no result can always be repeated. */
     print_result(change, "");
+    TRY(operation_done(change->cluster, verb_of(change)));
     return journal_remove(change->cluster);
 }
 

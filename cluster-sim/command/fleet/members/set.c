@@ -10,6 +10,7 @@
 #include "cluster-sim/command/network/owner_client.h"
 #include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "include/agent_settings.h"
@@ -22,13 +23,14 @@ static struct {
     unsigned node;
     bool has_restarted;          /* its other sizes may differ all the same, during a `resize` */
     struct owner_client *client; /* under its new name */
+    char options[64];            /* that finish a restart */
 } job;
 
 /* The renamed host may be the leader's, which no status can show then. */
 static enum outcome begin(struct cluster *cluster, const struct set_request *request)
 {
     if (request->host != NULL) {
-        TRY(rolling_lock(cluster));
+        TRY(operation_claim(cluster, "node set"));
         TRY(roster_client_refresh(cluster, &job.status));
     }
     TRY(job.status.blind ? roster_file_load(cluster, &job.draft)
@@ -43,6 +45,8 @@ static enum outcome find_node(const struct cluster *cluster, const struct set_re
     job.node = member_plan_find(job.facts.members, request->node);
     job.node = job.node != 0 ? job.node : there; /* an earlier run has renamed it */
     if (job.node == 0) {
+        (void)snprintf(job.options, sizeof job.options, " %s", request->node);
+        TRY(operation_drop(cluster, "node set", job.options));
         return outcome_fail(OUTCOME_NOT_FOUND, "the cluster has no node %s; see: %s status %s",
                             request->node, command_name(), cluster->shown);
     }
@@ -124,13 +128,25 @@ static enum outcome note_restart(const struct rolling *rolling, unsigned node, b
     return OUTCOME_OK;
 }
 
+static enum outcome record_restart(const struct cluster *cluster, const struct set_request *request)
+{
+    char *end = job.options + sprintf(job.options, " %u", job.node);
+    if (request->memory_mib != 0) {
+        end += sprintf(end, " --memory %u", request->memory_mib);
+    }
+    if (request->cores != 0) {
+        (void)sprintf(end, " --cores %u", request->cores);
+    }
+    return operation_step(cluster, "node set", job.options);
+}
+
 static enum outcome apply_sizes(struct cluster *cluster)
 {
     struct agent_change change;
     struct rolling rolling = {.cluster = cluster,
                               .status = &job.status,
                               .verb = "node set",
-                              .options = "",
+                              .options = job.options,
                               .is_changed = has_sizes,
                               .prepare = note_restart};
     TRY(node_ops(cluster)->read_settings(cluster, job.node, &change.read));
@@ -139,6 +155,9 @@ static enum outcome apply_sizes(struct cluster *cluster)
     change.wanted.cores_limit = cluster->member[job.node - 1].cores;
     TRY(node_ops(cluster)->configure(cluster, job.node, &change));
     const enum outcome outcome = rolling_run(&rolling);
+    if (outcome == OUTCOME_OK) {
+        return operation_done(cluster, "node set");
+    }
     return rolling.blamed == 0
                ? outcome
                : outcome_fail(outcome,
@@ -164,6 +183,9 @@ static enum outcome run_job(struct cluster *cluster, const struct set_request *r
     if (request->spare_after_s != 0 && request->spare_after_s != job.draft.head.spare_after_s) {
         job.draft.head.spare_after_s = request->spare_after_s;
         is_changed = true;
+    }
+    if (restarts) {
+        TRY(record_restart(cluster, request));
     }
     if (is_changed) {
         TRY(members_commit(cluster, &job.status, &job.draft, job.facts.members));

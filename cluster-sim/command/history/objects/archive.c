@@ -14,7 +14,7 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/objects/script.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 
 #define FORMAT_NAME "eidolon objects "
@@ -179,7 +179,7 @@ static enum outcome send_body(struct job *job, const struct stretch *rest)
     struct script *script = &job->script;
     const struct cluster *cluster = script->cluster;
     uint64_t at = 0;
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, "object import"));
     TRY(sessions_end_if_there(cluster, script->session)); /* of an interrupted command */
     TRY(script_run(script, cluster, "%s", script_restore));
     TRY(script_run(script, cluster, "%s\ncoming = ArchiveImport('%s')", script_archive, job->path));

@@ -25,8 +25,8 @@
 #include "cluster-sim/command/history/objects/python_files.h"
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/history/objects/script.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
-#include "cluster-sim/command/nodes/rolling.h"
 #include "include/object_upgrade.h"
 #include "include/release.h"
 
@@ -299,7 +299,7 @@ static enum outcome upgrade_objects(struct cluster *cluster, const struct argume
         .cluster = cluster,
         .trial = {.cluster = cluster, .what = WHAT, .session = OBJECT_RESTORE_SESSION}};
     TRY(check_release(cluster));
-    TRY(rolling_lock(cluster));
+    TRY(operation_claim(cluster, WHAT));
     const enum outcome outcome = run_steps(&upgrade, arguments);
     tar_discard(&upgrade.files.tar);
     script_end(&upgrade.trial);

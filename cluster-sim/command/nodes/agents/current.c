@@ -3,7 +3,6 @@
  * has nothing to compare with, and those of release 0.8 and earlier do not compare. */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/bundle.h"
@@ -11,6 +10,7 @@
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -42,10 +42,10 @@ static bool has_kept_running(const struct cluster *cluster, unsigned node,
     return now.nodes[node].pid == about->pid && strcmp(now.nodes[node].disk_state, "ok") == 0;
 }
 
-/* An interrupted `resize` has changed DIR/cluster, but not the bundles of the nodes that it did not
- * reach. A node that is down, or refuses its disk, never confirms its sizes. */
+/* An interrupted `resize` of an earlier release has changed DIR/cluster, but not the bundles of the
+ * nodes that it did not reach. A node that is down, or refuses its disk, never confirms its sizes. */
 static bool has_other_sizes(const struct cluster *cluster, unsigned node,
-                            const struct node_status *about)
+                            const struct node_status *about, bool is_resizing)
 {
     static struct bundle bundle;
     char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
@@ -54,10 +54,8 @@ static bool has_other_sizes(const struct cluster *cluster, unsigned node,
         /* An agent also refuses a memory that only earlier releases allowed. */
         return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
     }
-    /* Each roster renews the bundles, also during a `resize` or `node set`. */
-    if (cluster->generation != 0 &&
-        (access(RESIZING_FILE, F_OK) == 0 || cluster->member[node - 1].memory_mib != 0 ||
-         cluster->member[node - 1].cores != 0)) {
+    if (is_resizing || cluster->member[node - 1].memory_mib != 0 ||
+        cluster->member[node - 1].cores != 0) {
         return false;
     }
     const bool is_unreached =
@@ -78,15 +76,16 @@ static bool has_other_keys(unsigned node)
 /* `sends_bundles`: they would apply an unfinished change to all nodes at once. */
 static enum outcome require_settings(const struct cluster *cluster,
                                      const struct cluster_status *status, const char *what,
-                                     bool sends_bundles)
+                                     bool sends_bundles, bool is_resizing)
 {
     struct settings_survey survey;
     node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
     if (survey.directory_lags && strcmp(what, "network set") != 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s refused: the directory %s is out of date: the nodes have another "
-                            "network (`network set`); nothing was changed; update it: %s status %s",
-                            what, cluster->shown, command_name(), cluster->shown);
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "%s refused: the directory %s is out of date: the nodes have another "
+            "network, or other settings; nothing was changed; update it: %s status %s",
+            what, cluster->shown, command_name(), cluster->shown);
     }
     if (!sends_bundles) {
         return OUTCOME_OK;
@@ -94,11 +93,11 @@ static enum outcome require_settings(const struct cluster *cluster,
     /* A lost node must be replaced before the change can finish. */
     if (survey.lagging != 0 && survey.answered == cluster->members && strcmp(what, "deploy") == 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s refused: a change of the network is unfinished; first: %s network "
+                            "%s refused: a change of settings is unfinished; first: %s network "
                             "set %s",
                             what, command_name(), cluster->shown);
     }
-    bool is_edited = survey.answered != 0 && access(RESIZING_FILE, F_OK) != 0;
+    bool is_edited = survey.answered != 0 && !is_resizing;
     FOR_EACH_NODE (node, survey.answered) {
         const struct agent_settings *own = &survey.of[node];
         is_edited &= own->disk_mib != cluster->disk_mib ||
@@ -118,6 +117,8 @@ enum outcome agents_require_current(const struct cluster *cluster,
                                     const struct cluster_status *status, const char *what,
                                     bool sends_kept_kernel)
 {
+    const bool is_resizing =
+        operation_is_unfinished(cluster, node_settings_reachable(cluster, status), OPERATION_SIZES);
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         char kernel[NODE_PATH_BYTES];
@@ -127,7 +128,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
         }
         if (has_other_keys(node)) {
             difference = "other keys (`recover`)";
-        } else if (has_other_sizes(cluster, node, about)) {
+        } else if (has_other_sizes(cluster, node, about, is_resizing)) {
             difference = "other sizes (`resize`; `status` fetches them)";
         } else if (sends_kept_kernel && about->answered &&
                    !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
@@ -157,5 +158,5 @@ enum outcome agents_require_current(const struct cluster *cluster,
                 difference, node, node, hosts_node_directory(cluster->id, node, directory));
         }
     }
-    return require_settings(cluster, status, what, sends_kept_kernel);
+    return require_settings(cluster, status, what, sends_kept_kernel, is_resizing);
 }

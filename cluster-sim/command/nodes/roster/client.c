@@ -11,7 +11,8 @@
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/nodes/roster/choice.h"
@@ -214,15 +215,31 @@ enum outcome roster_client_refresh(struct cluster *cluster, struct cluster_statu
     return outcome;
 }
 
-enum outcome roster_client_update(struct cluster *cluster)
+static enum outcome update(struct cluster *cluster, bool takes_settings)
 {
     static struct cluster_status status;
+    bool has_run = false;
     FOR_EACH_NODE (node, cluster->members) {
-        if (bundle_node_is_known(node) && node_identity_here() == 0) {
-            return roster_client_refresh(cluster, &status);
-        }
+        has_run |= bundle_node_is_known(node);
+    }
+    if (!has_run || node_identity_here() != 0) {
+        return OUTCOME_OK;
+    }
+    TRY(roster_client_refresh(cluster, &status));
+    if (takes_settings) {
+        node_settings_refresh(cluster, &status, false);
     }
     return OUTCOME_OK;
+}
+
+enum outcome roster_client_update(struct cluster *cluster)
+{
+    return update(cluster, true);
+}
+
+enum outcome roster_client_update_members(struct cluster *cluster)
+{
+    return update(cluster, false);
 }
 
 /* --- Preconditions --- */
@@ -308,9 +325,9 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     if (node_identity_here() != 0) {
         return node_identity_refuse(cluster, node_identity_here());
     }
-    TRY(rolling_lock(cluster));
     TRY(files_require_room(cluster, verb));
     TRY(background_process_prepare(cluster));
+    TRY(operation_claim(cluster, verb));
     TRY(roster_client_refresh(cluster, status));
     const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
     while (status->leader == 0 && status->state != CLUSTER_STOPPED && clock_ms() < deadline_ms) {

@@ -16,8 +16,12 @@ struct owner_client;
 MUST_CHECK enum outcome roster_client_refresh(struct cluster *cluster,
                                               struct cluster_status *status);
 
-/* The same for a command that needs no status. Does nothing before any node was installed. */
+/* Bring DIR up to date at the start of a command: its roster, and then its settings
+ * (node_settings_refresh). Does nothing before any node was installed. */
 MUST_CHECK enum outcome roster_client_update(struct cluster *cluster);
+
+/* Only its roster. */
+MUST_CHECK enum outcome roster_client_update_members(struct cluster *cluster);
 
 /* Why no roster can be committed now, as a clause with advice. NULL: one can. Reports nothing. */
 const char *roster_client_obstacle(const struct cluster *cluster,
@@ -27,7 +31,7 @@ const char *roster_client_obstacle(const struct cluster *cluster,
 node_set roster_client_old_agents(const struct cluster *cluster,
                                   const struct cluster_status *status);
 
-/* Prepare the command `verb`: take rolling_lock, refresh, await a leader, and decrypt the current
+/* Prepare the command `verb`: claim the operation, refresh, await a leader, and decrypt the current
  * roster, or generation 0, into *draft. The caller wipes it. NO_QUORUM, FAILED: nothing changed. */
 MUST_CHECK enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status *status,
                                             const char *verb, struct roster_draft *draft);

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents/first_disk.h"
 #include "cluster-sim/command/nodes/node_ops.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status/judge.h"
 #include "cluster-sim/command/nodes/status/world.h"
@@ -532,7 +533,14 @@ enum outcome status_reach_world(const struct cluster *cluster, struct cluster_st
 {
     bool reached = placement_of(cluster)->has_world_address ? world_address_answers(cluster, status)
                                                             : last_sender_runs_world(status);
-    return reached ? OUTCOME_OK : status_await_world(cluster, status, what, deadline_ms);
+    const enum outcome outcome = reached ? OUTCOME_OK : status_await_world(cluster, status, what, deadline_ms);
+    if (!reached && outcome == OUTCOME_OK && placement_of(cluster)->has_world_address) {
+        static struct cluster current; /* another directory may have changed the world's address */
+        current = *cluster;
+        node_settings_refresh(&current, status, false);
+        status_ask_background(status);
+    }
+    return outcome;
 }
 
 enum outcome status_await_world(const struct cluster *cluster, struct cluster_status *status, const char *what, uint64_t deadline_ms)

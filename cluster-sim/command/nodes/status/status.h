@@ -19,6 +19,7 @@
 #include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/machine_kind.h"
 #include "include/abi.h"
+#include "include/agent_operation.h"
 #include "include/condition.h"
 #include "replicate/agent/kernel_slot.h"
 
@@ -185,6 +186,7 @@ struct cluster_status {
     unsigned host;                           /* node that runs the world; 0: none */
     char world_state[STATUS_WORD_BYTES];
     char world_reason[STATUS_REASON_BYTES];
+    struct agent_operation operation;        /* status_operation_derive */
     struct node_status nodes[COMMAND_NODES_MAX + 1];   /* [node number] */
 };
 

@@ -1,0 +1,45 @@
+/* A change of the cluster's settings (include/agent_settings.h), for the commands of this folder.
+ *
+ * It begins with the highest revision that DIR or an agent has, and so finishes an interrupted one.
+ * The result gets a higher revision, and goes to the directory and then to all agents. A rolling
+ * restart applies it. For a new address all nodes stop first, so that the world never has two.
+ *
+ * Without a new revision, other directories do not follow. That is so for a VLAN if an agent is
+ * older than release 0.14, and for the time server and sizes if one is silent or older than 0.16.
+ *
+ * All functions work in the cluster's directory, and report their failures. */
+#ifndef EIDOLON_COMMAND_SETTINGS_CHANGE_H
+#define EIDOLON_COMMAND_SETTINGS_CHANGE_H
+
+#include "cluster-sim/command/nodes/node_settings.h"
+
+struct settings_change {
+    const char *verb;
+    char options[OPERATION_WORDS_BYTES]; /* as for operation_step */
+    /* Also sent to agents that cannot tell whether they have it. */
+    enum { SETS_OTHERS, SETS_VLAN, SETS_TIME_SERVER } sets;
+    struct cluster_status status;
+    struct settings_survey survey;
+    struct agent_settings target;
+};
+
+/* Set `survey`, and `target` to the newest settings, for the caller to edit. The caller has claimed
+ * the operation, and collected `status`. */
+MUST_CHECK enum outcome settings_change_read(const struct cluster *cluster,
+                                             struct settings_change *change);
+
+/* Give all nodes `target` for their next start. The caller ends the operation. */
+MUST_CHECK enum outcome settings_change_store(struct cluster *cluster,
+                                              struct settings_change *change);
+
+/* Restart the nodes that run with other settings, after rolling_begin. A stopped cluster starts. */
+MUST_CHECK enum outcome settings_change_restart(struct cluster *cluster,
+                                                struct settings_change *change);
+
+/* All nodes have other sizes now: raise the revision. `options` are those of the `resize`. */
+MUST_CHECK enum outcome settings_change_note_sizes(struct cluster *cluster, const char *options);
+
+/* Has a node missed a change that needs its restart? */
+bool settings_change_is_pending(const struct settings_change *change);
+
+#endif

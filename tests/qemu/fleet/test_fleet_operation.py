@@ -1,0 +1,149 @@
+"""The operation in progress and the settings, as other commands and directories see them."""
+
+import re
+import shlex
+import shutil
+import signal
+import struct
+
+import host_site
+import lab
+import test_fleet_members
+from lab import DEGRADED, FAILED, OK, USAGE
+from sets import slow
+
+TIMERS_OFFSET = 48  # of struct boot_config
+
+
+def timers_of(path):
+    return struct.unpack_from("<II", path.read_bytes(), TIMERS_OFFSET)
+
+
+def finishing_words(table):
+    return shlex.split(re.search(r"^ *finish it: (.*)$", table, re.M)[1])[1:]
+
+
+@slow
+class Local(test_fleet_members.Local):
+    def finish(self):
+        result = self.plant.try_command("status")
+        self.assertExit(result, DEGRADED)
+        verb, *words = finishing_words(result.stdout)
+        self.assertExit(lab.eidolon(verb, *words), OK)
+        self.assertIsNone(self.plant.status()["operation"])
+
+    def test_change_is_named_while_it_runs_and_degrades_once_it_is_killed(self):
+        process = self.pause_at("joins", "replace", 1)
+        operation = self.plant.status()["operation"]
+        self.assertEqual(operation["running"], "node replace")
+        self.assertEqual(self.plant.status()["conditions"], [])
+        self.assertExit(self.plant.try_command("upgrade"), FAILED, "in progress: node replace")
+        process.kill()
+        process.wait()
+        self.assertEqual(self.plant.status()["operation"]["unfinished"], ["node replace DIR 1"])
+        self.assertExit(self.plant.try_command("resize", "--size", "1G"), FAILED, "is unfinished")
+        self.finish()
+        self.assert_nodes([2])
+
+    def test_refused_change_leaves_nothing_unfinished(self):
+        self.assertExit(self.plant.try_command("resize", "--size", "64M"), USAGE)
+        self.assertNotEqual(self.plant.try_command("upgrade", "--to", __file__).returncode, OK)
+        self.assertIsNone(self.plant.status()["operation"])
+
+    def test_resize_that_an_earlier_release_left_is_finished(self):
+        settings = self.directory / "cluster"
+        settings.write_text(re.sub(r"\nmemory_mib \d+", "\nmemory_mib 448", settings.read_text()))
+        (self.directory / "resizing").touch()
+        self.finish()
+        self.assertEqual(self.memory_of(1), 448)
+        self.assert_nodes([1])
+
+    def test_timers_change_in_both_directions_under_a_connection(self):
+        def change(*options):
+            return lab.eidolon("network", "set", self.directory, *options)
+
+        self.assertExit(change("--heartbeat", "1000"), USAGE, "three times")
+        self.assertExit(change("--mtu", "1400"), USAGE, "hosts")
+        self.assertExit(lab.eidolon("node", "add", self.directory, "--count", "2"), OK)
+        for timers in (900, 4000), (100, 700):
+            options = "--heartbeat", str(timers[0]), "--election-timeout", str(timers[1])
+            before = {node["pid"] for node in self.plant.status()["nodes"]}
+            self.assertExit(change(*options), OK)
+            self.assertEqual(set(map(timers_of, self.directory.glob("node*/boot.conf"))), {timers})
+            self.assertFalse(before & {node["pid"] for node in self.plant.status()["nodes"]})
+            self.assert_nodes([1, 2, 3])
+        self.assertNotIn("restarts", change(*options).stderr)
+
+
+@slow
+class TwoDirectories(host_site.Site):
+    def deploy(self, names):
+        self.hosts = [self.add_host(name) for name in names]
+        self.create("plant", self.hosts)
+        self.done("deploy", "plant")
+        self.done("start", "plant")
+        shutil.copytree(self.place / "plant", self.place / "copy",
+                        ignore=shutil.ignore_patterns("*.sock", "control", "*.pid"))
+
+    def on_hosts(self, name):
+        return [next(self.files(host).glob(f"var/eidolon/*/{name}")) for host in self.hosts]
+
+    def test_killed_resize_is_seen_and_finished_from_the_other_one(self):
+        self.deploy("abc")
+        self.serve_echo("plant")
+        connection = self.connect_echo("plant")
+        process = self.spawn("resize", "plant", "--size", "1G")
+        seen = ""
+        while seen.count("restarts") < 2:
+            seen += process.stdout.readline() or self.fail(seen)
+        process.send_signal(signal.SIGSTOP)
+        self.assertEqual(self.status("copy")["operation"]["unfinished"], ["resize DIR --size 1024"])
+        process.kill()
+        process.wait()
+        # It waits for the lease.
+        self.assertExit(self.eidolon("vlan", "copy", "20:192.0.2.5/24"), FAILED, "is unfinished")
+        result = self.eidolon("status", "copy")
+        self.assertExit(result, DEGRADED)
+        self.done(*finishing_words(result.stdout))
+        for directory in "copy", "plant":
+            self.wait_state(directory)
+            self.assertIn("\nworld_memory_mib 1024\n",
+                          (self.place / directory / "cluster").read_text())
+        self.done("deploy", "plant")
+        self.assertEchoes(connection)
+
+    def test_of_two_simultaneous_changes_each_succeeds_whole_or_not_at_all(self):
+        self.deploy("a")
+        changes = {"plant": ("--resolver", "192.0.2.53"), "copy": ("--mtu", "1400")}
+        processes = {name: self.spawn("network", "set", name, *options)
+                     for name, options in changes.items()}
+        outputs = {name: process.communicate()[0] for name, process in processes.items()}
+        settings = self.on_hosts("cluster")[0].read_text()
+        for name, (option, value) in changes.items():
+            self.assertEqual(f"\n{option[2:]} {value}\n" in settings,
+                             processes[name].returncode == OK, outputs)
+        self.assertIn(OK, [process.returncode for process in processes.values()], outputs)
+        self.wait_state("plant")
+
+    def test_older_copy_takes_over_all_settings_instead_of_undoing_them(self):
+        self.deploy("a")
+        self.done("vlan", "plant", "20:192.0.2.5/24")
+        self.done("resize", "plant", "--memory", 448)
+        self.done("network", "set", "plant", "--election-timeout", 3000)
+        files = self.on_hosts("cluster") + self.on_hosts("node1/boot.conf")
+        before = [file.read_bytes() for file in files]
+        self.done("deploy", "copy")
+        self.assertEqual([file.read_bytes() for file in files], before)
+        self.assertEqual(timers_of(self.place / "copy/node1/boot.conf")[1], 3000)
+        self.assertEqual(self.done("vlan", "copy"), "20:192.0.2.5/24\n")
+
+        address = f"{self.network.address()}/{host_site.hosts.WIRE_PREFIX}"
+        self.done("network", "set", "plant", "--world-address", address)
+        self.assertIn(address, self.shell("copy", "ip address"))
+
+    def test_drained_host_is_known_to_the_other_one(self):
+        self.deploy("abc")
+        self.done("host", "drain", self.hosts[2].address)
+        self.assertExit(self.eidolon("upgrade", "copy"), FAILED, "drained")
+        self.done("node", "start", "copy", 3)
+        self.wait_state("plant")
