@@ -97,6 +97,12 @@ $(command_tools): $(build)/tests/%: $(build)/host/tests/qemu/support/%.c.o \
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(host_flags) $^ -lslirp -lzstd -larchive -ljansson -lyaml -o $@
 
+built-first test-qemu: $(build)/tests/stop_points.so
+$(build)/tests/stop_points.so: tests/qemu/operator/stop_points.c
+	$(call say,CC,'$@')
+	@mkdir -p $(@D)
+	$(quiet)$(CC) $(host_flags) -D_GNU_SOURCE -shared -fPIC $< -o $@
+
 # One program for each decoder. libsodium is the host's: what the fuzzer should see is our code.
 fuzz_programs := $(patsubst %.c,$(build)/fuzz/%,$(fuzz_sources))
 fuzz_libraries := $(addprefix $(build)/fuzz/,libsupport.a libportable.a libraft.a) $(build)/host/libsodium.a
