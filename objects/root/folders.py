@@ -41,6 +41,8 @@ marks_announced = 0
 def announce_objects(has_others: bool = False) -> None:
     """Lets the Linux layer know whether a crash would take objects with it."""
     global has_unmarked, is_announced, marks_announced
+    if has_others and not has_unmarked and os.path.islink(nodes.ALL_MARKED):
+        nodes.remove(nodes.ALL_MARKED)
     if is_announced is None or has_others and has_unmarked and is_announced:
         return
     with changing:
@@ -425,6 +427,11 @@ def clear_remains(spares_marks: bool) -> None:
     """Of a shared interpreter that has ended, and its objects with it. Plants go on."""
     global is_announced
     is_announced = False
+    try:
+        if copies is None:  # else a plant may have an object without a mark
+            os.symlink("yes", nodes.ALL_MARKED)
+    except OSError:
+        pass  # it exists, or the command will ask this interpreter
     if not os.path.isdir(LOOSE):
         return
     for entry in nodes.entries_of(LOOSE):

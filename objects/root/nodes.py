@@ -29,6 +29,8 @@ MARK, MARK_DEVICE = stat.S_IFSOCK | 0o600, 0xe1d0  # of an object's socket
 CALLS_SOCKET, UNLISTED = "/usr/lib/eidolon/objects", "trusted.eidolon.objects"
 # objects/world/python/requests.h
 HAS_OBJECTS, LOST_OBJECTS = "/usr/lib/eidolon/has-objects", "/usr/lib/eidolon/lost-objects"
+# Exists while every object below `root` has a mark (cluster-sim/command/rootfs/salvage.c).
+ALL_MARKED = "/usr/lib/eidolon/all-marked"
 # An attribute of a file whose content would be taken for the other kind.
 KIND, TEXT, BYTES = "user.eidolon.kind", b"text", b"bytes"
 NOTHING: Any = object()

@@ -4,8 +4,9 @@ The command calls `Leaving` in the copy of that moment, which is thrown away aft
 `Coming` in the present (cluster-sim/command/history/item_python.c). Newer commands call
 them, too: their names and lines never change. Paths are given and told in hexadecimal digits.
 
-Files go by `tar`, all else as `values` has it. Both are put together aside, and get their name
-last. `root`, and the names of sessions that are still there, are the present's."""
+The command copies the files, and all else goes as `values` has it. Both are put together
+aside, and get their name last. `root`, and the names of sessions that are still there, are the
+present's."""
 
 from __future__ import annotations
 

@@ -8,6 +8,7 @@ enum {
     STORED_FIRST_MOUNT = 0x104bef80,  /* mounts/mount.c first_mount */
     STORED_ARRIVAL = 0x107429a0,      /* boot/arrival.c arrival */
     STORED_SYSTEM_STATE = 0x126f4a18, /* boot/system.c rootfs_state */
+    STORED_PYTHON = 0x126f4af0,       /* python/jobs.c python; NULL until that first starts */
 };
 
 enum {

@@ -335,7 +335,7 @@ static bool visit(void *context, const char *path, const struct stored_inode *in
 void tree_archive_write(struct tree_archive *archive, const struct stored_inode *top)
 {
     struct packing packing = {.archive = archive};
-    stored_tree_walk(archive->tree, top, false, visit, &packing);
+    stored_tree_walk(archive->tree, top, archive->crosses_mounts, visit, &packing);
     tdestroy(packing.known_files, free);
     free(packing.origins);
     free(packing.pages);

@@ -1,5 +1,5 @@
 /* A stored file tree as an archive that a world unpacks: owners, modes, times, hard and symbolic
- * links, devices, extended attributes and holes. Sockets are left out, and mounts are not crossed.
+ * links, devices, extended attributes and holes. Sockets are left out.
  *
  * Whatever the tree holds, the archive is well formed. A damaged file has zeros in place of what is
  * lost; one whose inode is lost is left out. Both are reported. */
@@ -14,6 +14,7 @@ struct tree_archive {
     struct pax_writer *writer;
     const char *prefix; /* of all paths; empty, or absolute */
     bool keeps_clones;  /* the world knows TAR_TYPE_CLONE */
+    bool crosses_mounts;
     void *context;
     stored_visitor *admits; /* false: leave it out; NULL: all are taken */
     /* `what`: `damaged file`, `damaged directory` or `lost`. */

@@ -2,12 +2,14 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/copy.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/rootfs/salvage.h"
+#include "cluster-sim/command/state/defaults.h"
 
 /* Send the request `verb` for `path`. *items: how many the world's reply lists. */
 static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
@@ -40,53 +42,76 @@ static enum outcome check_free(const struct cluster *cluster, const char *to)
                         remote_top(cluster), to);
 }
 
-static enum outcome carry_by_path(const struct item_transfer *transfer, item_carrier *carry_object)
+static enum outcome carry_files(const struct item_transfer *transfer)
+{
+    TRY(copy_turn_to(transfer->now));
+    const enum outcome outcome = salvage_copy(transfer->files, transfer->from, transfer->to);
+    if (outcome != OUTCOME_OK && transfer->files->was_sent) {
+        progress("whole files that have come stay in /%s; remove that before you try again",
+                 transfer->to);
+    }
+    return outcome;
+}
+
+static enum outcome carry_from_copy(const struct item_transfer *transfer,
+                                    item_carrier *carry_object)
 {
     enum status status = STATUS_OK;
     uint64_t items;
+    bool is_left;
+    if (remote_is_system(transfer->now)) {
+        TRY(item_carry_python(transfer, &is_left));
+        return is_left ? carry_files(transfer) : OUTCOME_OK;
+    }
     TRY(ask(transfer->then, "look", transfer->from, &status, &items));
     if (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER) {
         return outcome_fail(
             OUTCOME_FAILED, "%s%s was not there at that restore point; others: %s history %s",
             remote_top(transfer->now), transfer->from, command_name(), transfer->now->shown);
     }
-    return remote_is_system(transfer->now) ? item_carry_files(transfer) : carry_object(transfer);
+    return carry_object(transfer);
 }
 
-static enum outcome carry(const struct item_transfer *transfer, item_carrier *carry_object)
+/* Is its first name one of SYSTEM in objects/root/nodes.py, which `root` does not show? */
+static bool is_of_system(const char *path)
 {
-    bool is_left = true;
-    if (remote_is_system(transfer->now)) {
-        TRY(item_carry_python(transfer, &is_left));
-    }
-    if (is_left) {
-        TRY(carry_by_path(transfer, carry_object));
-    }
-    printf("%s%s of then is %s%s now\n", remote_top(transfer->now), transfer->from,
-           remote_top(transfer->now), transfer->to);
-    return OUTCOME_OK;
+    char name[16];
+    (void)snprintf(name, sizeof name, "/%.*s/", (int)strcspn(path, "/"), path);
+    return strstr("/bin/boot/dev/etc/home/lib/lib32/lib64/libx32/media/mnt/opt/proc/root/run/sbin/"
+                  "srv/sys/tmp/usr/var/",
+                  name) != NULL;
 }
 
-/* *is_left: the restore point can run, so nothing was done. */
-static enum outcome carry_from_disks(struct cluster *cluster, uint64_t point, const char *from,
-                                     const char *to, bool *is_left)
+/* *is_left: only the Python of that restore point knows what the item is, and nothing was done. */
+static enum outcome carry_from_disks(const struct item_transfer *transfer, bool *is_left)
 {
-    struct salvage files = {
-        .cluster = cluster, .what = "get", .point = point, .from = from, .to = to};
-    struct salvage_survey then = {.can_run = false};
-    enum outcome outcome = salvage_survey(cluster, "get", point, &then);
-    *is_left = outcome == OUTCOME_OK && then.can_run;
-    if (outcome != OUTCOME_OK || then.can_run) {
-        return outcome;
+    struct salvage_survey then = {.path = transfer->from};
+    TRY(salvage_survey(transfer->files->cluster, "get", transfer->files->point, &then));
+    if (!then.can_run) {
+        progress("the world had crashed or hung then, so only files are read, and no objects");
+        return carry_files(transfer);
     }
-    progress("the world had crashed or hung then, so only files are read, and no objects");
-    outcome = salvage_read(&files);
-    outcome = outcome == OUTCOME_OK ? salvage_send(&files) : outcome;
-    salvage_close(&files);
-    if (outcome == OUTCOME_OK) {
-        printf("/%s of then is /%s now\n", from, to);
+    const bool is_file = then.mode != 0 && !S_ISDIR(then.mode) &&
+                         (transfer->is_absolute || !is_of_system(transfer->from));
+    *is_left = then.has_marks || (then.may_hide_objects && !is_file);
+    if (*is_left) {
+        return OUTCOME_OK;
     }
-    return outcome == OUTCOME_OK && files.damage_count > 0 ? OUTCOME_DEGRADED : outcome;
+    const bool is_whole = S_ISDIR(then.mode) && defaults_of(transfer->now)->gets_atomically &&
+                          !is_of_system(transfer->to);
+    return is_whole ? item_carry_whole(transfer) : carry_files(transfer);
+}
+
+static enum outcome report(const struct item_transfer *transfer, bool has_loss)
+{
+    const char *top = remote_top(transfer->now);
+    if (transfer->to[0] != 0) {
+        printf("%s%s of then is %s%s now\n", top, transfer->from, top, transfer->to);
+    }
+    return has_loss || transfer->files->damage_count > 0
+               ? outcome_fail(OUTCOME_DEGRADED, "what was read may be incomplete: what is named "
+                                                "above is missing, or has zeros in its place")
+               : OUTCOME_OK;
 }
 
 static bool is_plain_path(const char *path)
@@ -140,35 +165,33 @@ enum outcome item_recover(struct cluster *cluster, const struct arguments *argum
         TRY(check_free(cluster, to));
     }
     progress("reading %s", restore_point_text(&point, which));
-    enum outcome outcome;
+    struct salvage files = {.cluster = cluster, .what = "get", .point = point.number};
+    struct item_transfer transfer = {.now = cluster,
+                                     .from = from,
+                                     .to = to,
+                                     .is_absolute = arguments_word(arguments, 1)[0] == '/',
+                                     .files = &files};
     if (remote_is_system(cluster)) {
         bool is_left = false;
-        outcome = into_world ? carry_from_disks(cluster, point.number, from, to, &is_left)
-                             : transfer_get(cluster, arguments, point.number);
+        if (!into_world) {
+            return transfer_get(cluster, arguments, point.number);
+        }
+        TRY(carry_from_disks(&transfer, &is_left));
         if (!is_left) {
-            return outcome;
+            return report(&transfer, false);
         }
     }
-    const struct item_transfer transfer = {.then = &copy.cluster,
-                                           .now = cluster,
-                                           .from = from,
-                                           .to = to,
-                                           .is_absolute = arguments_word(arguments, 1)[0] == '/'};
+    transfer.then = &copy.cluster;
     for (;;) {
-        outcome = copy_open(&copy, cluster, &point);
+        enum outcome outcome = copy_open(&copy, cluster, &point);
         if (outcome == OUTCOME_OK) {
-            outcome = into_world ? carry(&transfer, carry_object)
+            outcome = into_world ? carry_from_copy(&transfer, carry_object)
                                  : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);
-        if (outcome == OUTCOME_OK && copy.has_loss) {
-            return outcome_fail(OUTCOME_DEGRADED,
-                                "what was read may be incomplete: the restore "
-                                "point has zeros in place of the pages named above");
-        }
         if (!is_damaged) {
-            return outcome;
+            return outcome == OUTCOME_OK ? report(&transfer, copy.has_loss) : outcome;
         }
         copy.is_whole = !copy_has_next_disk(&copy, cluster, &point);
         progress("the disk of node %u has it damaged, or cannot be read; %s", copy.node,

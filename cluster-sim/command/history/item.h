@@ -1,10 +1,10 @@
 /* `get --at`: recovers one file, directory or object from a restore point, without a rewind.
  *
- * Files of a Linux world come to this machine straight from the disks, and so do those of a world
- * that cannot run. Otherwise a temporary copy of the old world serves the item (copy.h). With
- * `--to` it goes into the running world, at a path that is unused or an empty directory:
+ * Files of a Linux world come straight from the disks. A temporary copy of the old world (copy.h)
+ * runs only for objects, or to learn whether there are any. With `--to` the item goes into the
+ * running world, at a path that is unused or an empty directory:
  *
- * - Files are copied by the world's own `tar`, with owners, permissions, times and links.
+ * - Files keep their owners, permissions, times, links and extended attributes.
  * - An object comes with all that it refers to, but sees the current `root` and session variables.
  *   In a MicroPython world it is copied as in a migration (legacy/migration_objects.h). */
 #ifndef EIDOLON_COMMAND_HISTORY_ITEM_H
@@ -14,6 +14,7 @@
 #include "cluster-sim/command/state/cluster.h"
 
 struct item_transfer;
+struct salvage;
 
 /* Copies an object of a MicroPython world (legacy/item_object.h). */
 typedef enum outcome item_carrier(const struct item_transfer *transfer);
@@ -26,12 +27,15 @@ MUST_CHECK enum outcome item_recover(struct cluster *cluster, const struct argum
 struct item_transfer {
     const struct cluster *then, *now;
     const char *from, *to;
-    bool is_absolute; /* `from` means the Linux directory, not an object of that name */
-    bool is_aside;    /* the caller removes `to` after a failure */
+    bool is_absolute;      /* `from` means the Linux directory, not an object of that name */
+    struct salvage *files; /* has the restore point; gets the count of damaged files */
 };
 
-/* Call these in the directory of `then`. Every failure is reported.
- * *is_left: the item does not involve the world's Python, and nothing was done. */
+/* Every failure of these is reported. */
+
+/* Call it in the directory of `then`. *is_left: the item has no objects, and nothing was done. */
 MUST_CHECK enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_left);
-MUST_CHECK enum outcome item_carry_files(const struct item_transfer *transfer);
+/* A directory without objects, which the running Python names once it is complete. `then` is NULL. */
+MUST_CHECK enum outcome item_carry_whole(const struct item_transfer *transfer);
+
 #endif

@@ -14,8 +14,10 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/copy.h"
 #include "cluster-sim/command/history/item.h"
+#include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "include/check.h"
 
 /* In both worlds. A cluster has one copy at a time, so one name is enough. */
 #define SESSION "eidolon-get"
@@ -188,17 +190,13 @@ static enum outcome pass(struct passage *passage)
     const char *said;
     TRY(copy_turn_to(transfer->now));
     enum outcome outcome = begin_now(passage);
-    outcome = outcome == OUTCOME_OK ? copy_turn_to(transfer->then) : outcome;
-    outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
-    if (outcome == OUTCOME_OK && passage->has_files) {
-        struct item_transfer aside = *transfer;
-        aside.from = passage->from;
-        aside.to = passage->aside;
-        aside.is_aside = true;
-        outcome = item_carry_files(&aside);
+    if (outcome == OUTCOME_OK && transfer->then != NULL) {
+        outcome = copy_turn_to(transfer->then);
+        outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
+        TRY(copy_turn_to(transfer->now));
     }
-    if (copy_turn_to(transfer->now) != OUTCOME_OK) {
-        return OUTCOME_FAILED;
+    if (outcome == OUTCOME_OK && passage->has_files) {
+        outcome = salvage_copy(transfer->files, passage->from, passage->aside);
     }
     outcome = outcome == OUTCOME_OK ? make_now(passage) : outcome;
     text_copy(passage->source, sizeof passage->source, "coming = None; del coming");
@@ -233,5 +231,20 @@ enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_le
     free(passage.answer);
     passage.answer = NULL;
     passage.lines = NULL;
+    return outcome;
+}
+
+enum outcome item_carry_whole(const struct item_transfer *transfer)
+{
+    static char no_objects[] = "p KF1ddC4=\n"; /* a pickle of ([], []) */
+    static struct passage passage;
+    passage.transfer = transfer;
+    passage.has_files = true;
+    text_copy(passage.from, sizeof passage.from, transfer->from);
+    passage.lines = fmemopen(no_objects, strlen(no_objects), "r");
+    CHECK(passage.lines != NULL);
+    const enum outcome outcome = pass(&passage);
+    (void)fclose(passage.lines);
+    free(passage.answer);
     return outcome;
 }

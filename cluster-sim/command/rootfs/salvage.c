@@ -19,8 +19,11 @@
 enum {
     FILE_OVERHEAD_BYTES = 512, /* an inode and its entry */
     ROOM_LOOK_BYTES = 4 << 20, /* of the archive, between two looks at the free space */
+    MARK_DEVICE = 0xe1d0,
 };
 
+/* This and MARK_DEVICE are those of objects/root/nodes.py. */
+#define ALL_MARKED "/usr/lib/eidolon/all-marked"
 #define HANGS_NS 2000000000ull
 
 static struct pax_writer writer;
@@ -103,6 +106,15 @@ static void report(void *context, const char *what, const char *path)
     progress("%s: %s", what, stored_path_shown(path));
 }
 
+static bool is_stored(void *tree, const char *path, const struct stored_inode *inode)
+{
+    (void)tree;
+    if (inode->is_generated && *path != 0) {
+        progress("left out, as only a running world generates it: %s", stored_path_shown(path + 1));
+    }
+    return !inode->is_generated;
+}
+
 /* Returns 0 or an errno value. */
 static int pack(struct salvage *salvage, struct stored_tree *tree, const struct stored_inode *top)
 {
@@ -113,8 +125,9 @@ static int pack(struct salvage *salvage, struct stored_tree *tree, const struct 
                                    .writer = &writer,
                                    .prefix = prefix,
                                    .keeps_clones = is_root,
+                                   .crosses_mounts = !is_root,
                                    .context = tree,
-                                   .admits = is_root ? admits : NULL,
+                                   .admits = is_root ? admits : is_stored,
                                    .report = report};
     if (ftruncate(salvage->archive, 0) != 0 || lseek(salvage->archive, 0, SEEK_SET) != 0) {
         return errno;
@@ -169,7 +182,9 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
     const char *why = status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER
                           ? "was not there at that restore point"
                       : status == STATUS_OK && S_ISSOCK(top.mode)
-                          ? "is a socket or an object of Python, and that world cannot run"
+                          ? "is a socket, or an object that the Python of then cannot export"
+                      : status == STATUS_UNSUPPORTED || (status == STATUS_OK && top.is_generated)
+                          ? "is not stored: only a running world generates it"
                           : "cannot be read";
     return outcome_fail(OUTCOME_FAILED, "%s failed: /%s %s; other restore points: %s history %s",
                         salvage->what, from, why, command_name(), salvage->cluster->shown);
@@ -178,7 +193,7 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
 enum outcome salvage_read(struct salvage *salvage)
 {
     struct stretch file = {.file = -1};
-    scratch_choose(salvage->cluster->directory);
+    scratch_choose(".");
     const char *wrong = scratch_new(&file);
     salvage->archive = file.file;
     return wrong != NULL ? outcome_fail(OUTCOME_FAILED, "%s failed: %s", salvage->what, wrong)
@@ -227,7 +242,44 @@ void salvage_close(struct salvage *salvage)
     }
 }
 
+enum outcome salvage_copy(struct salvage *salvage, const char *from, const char *to)
+{
+    salvage->from = from;
+    salvage->to = to;
+    enum outcome outcome = salvage_read(salvage);
+    salvage->was_sent = outcome == OUTCOME_OK;
+    outcome = outcome == OUTCOME_OK ? salvage_send(salvage) : outcome;
+    salvage_close(salvage);
+    return outcome;
+}
+
 /* --- A survey --- */
+
+/* Before release 0.12, a mark was a socket without permissions. */
+static bool seek_mark(void *context, const char *path, const struct stored_inode *inode)
+{
+    struct salvage_survey *survey = context;
+    (void)path;
+    survey->has_marks |=
+        inode->mode == S_IFSOCK || (S_ISSOCK(inode->mode) && inode->rdev == MARK_DEVICE);
+    return !survey->has_marks && !inode->is_generated;
+}
+
+static void survey_path(struct salvage_survey *survey, struct stored_tree *tree)
+{
+    struct stored_inode inode;
+    uint64_t python;
+    const bool has_python =
+        !stored_tree_load(tree, STORED_PYTHON, &python, sizeof python) || python != 0;
+    survey->may_hide_objects =
+        has_python && stored_tree_find(tree, ALL_MARKED, false, &inode) != STATUS_OK;
+    const enum status status = stored_tree_find(tree, survey->path, false, &inode);
+    survey->mode = status == STATUS_OK ? inode.mode : 0;
+    survey->has_marks = has_python && status == STATUS_NOT_FOLDER;
+    if (has_python && status == STATUS_OK) {
+        stored_tree_walk(tree, &inode, true, seek_mark, survey);
+    }
+}
 
 static enum outcome read_survey(void *context, struct stored_tree *tree,
                                 const struct world_source *source)
@@ -241,6 +293,9 @@ static enum outcome read_survey(void *context, struct stored_tree *tree,
             ? strncmp(record->stop_reason, MANAGEMENT_SUSPENDED, WORLD_REASON_BYTES) == 0
             : record->life == WORLD_LIFE_RUNNING &&
                   world_register(record->registers, WORLD_REGISTERS_STALLED_OFFSET) < HANGS_NS;
+    if (survey->path != NULL) {
+        survey_path(survey, tree);
+    }
     return OUTCOME_OK;
 }
 

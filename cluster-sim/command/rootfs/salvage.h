@@ -1,5 +1,5 @@
 /* Carries files from a restore point of a Linux world into the running one, without running the
- * restore point. They pass through an unnamed archive beside the cluster's directory, in which this
+ * restore point. They pass through an unnamed archive in the cluster's directory, in which this
  * works. Failures and damaged files are reported. */
 #ifndef EIDOLON_COMMAND_ROOTFS_SALVAGE_H
 #define EIDOLON_COMMAND_ROOTFS_SALVAGE_H
@@ -18,6 +18,7 @@ struct salvage {
     int archive; /* a descriptor */
     uint64_t archive_bytes, member_count, file_count, damage_count;
     uint64_t world_bytes; /* about what the files take in a world */
+    bool was_sent;        /* at least in part, by salvage_copy */
 };
 
 /* Call salvage_close in any case. */
@@ -25,10 +26,16 @@ MUST_CHECK enum outcome salvage_read(struct salvage *salvage);
 /* What the world leaves out counts as damage. A root file system arrives whole or not at all. */
 MUST_CHECK enum outcome salvage_send(struct salvage *salvage);
 void salvage_close(struct salvage *salvage);
+/* All three, for the path `from`. */
+MUST_CHECK enum outcome salvage_copy(struct salvage *salvage, const char *from, const char *to);
 
 struct salvage_survey {
-    bool has_system; /* all of its root file system had arrived */
-    bool can_run;    /* it has not crashed, and does not hang */
+    const char *path;      /* optional, set by the caller; without the first slash */
+    bool has_system;       /* all of its root file system had arrived */
+    bool can_run;          /* it has not crashed, and does not hang */
+    uint32_t mode;         /* of `path`; 0: it is not found */
+    bool has_marks;        /* of Python objects: on the way to `path`, at it, or below it */
+    bool may_hide_objects; /* its Python may have some that the file tree does not show */
 };
 
 /* `point` 0: the present. */

@@ -12,6 +12,17 @@ from sets import slow
 SIZES = {"size": "320M", "memory": 163}
 STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
 BLOCK = 4096
+# To export this object, a temporary node has to read the whole file.
+READER = """
+class Reader:
+    def __reduce__(self):
+        try:
+            with open("/cold", "rb") as file:
+                return int, (sum(map(len, iter(lambda: file.read(1 << 20), b""))),)
+        except OSError:
+            raise BaseException("an Exception would only make it None") from None
+root.reader = Reader()
+"""
 
 
 class PagingCase(TestCase):
@@ -134,10 +145,12 @@ class Damage(PagingCase):
         self.flip(cluster, 2, block)
         cluster.start()
         cluster.wait_ok()
+        cluster.execute(READER)
         large_files.keep(cluster, "damaged")
         cluster.command("get", "/cold", f"{self.place}/cold", "--at", "damaged")
         self.assertEqual(os.path.getsize(f"{self.place}/cold"), self.MIB << 20)
-        self.assertExit(cluster.try_command("get", "/cold", "--at", "damaged", "--to", "/copy"),
+        cluster.command("get", "/cold", "--at", "damaged", "--to", "/copy")
+        self.assertExit(cluster.try_command("get", "/reader", "--at", "damaged", "--to", "/read"),
                         OK, "node 1 has it damaged")
         incarnation = cluster.node(1)["incarnation"]
         self.assertIn("node 1: scrubbed; blocks repaired: 1, lost: 0", cluster.command("scrub"))

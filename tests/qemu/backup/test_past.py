@@ -282,9 +282,11 @@ class OneNode(Moments):
         self.assertEqual(self.cluster.command("get", "note", "-", "--at", "then"), "as it was")
 
     def test_copy_goes_when_the_command_is_killed(self):
+        self.cluster.execute("root.numbers = [1]")
+        self.addCleanup(self.cluster.execute, "del root.numbers")
         self.cluster.command("history", "keep", "then")
         copy = os.path.join(self.cluster.directory, "moment-copy")
-        command = self.begin("get", "DIR", "/etc", "--at", "then", "--to", "/old-etc")
+        command = self.begin("get", "DIR", "numbers", "--at", "then", "--to", "old-numbers")
         wait_for(command, lambda: glob.glob(f"{copy}/node1/qemu.pid"), "the copy runs",
                  pause_s=0.005)
         command.kill()
@@ -346,6 +348,41 @@ class SmallDisk(lab.TestCase):
         self.assertIn("the disks are small for this world", cluster.command("history"))
 
 
+def has_booted_copy(cluster):
+    return os.path.exists(os.path.join(cluster.directory, "moment-copy.lock"))
+
+
+@slow
+class PythonWorld(lab.TestCase):
+    def test_only_a_directory_that_may_have_objects_boots_a_node(self):
+        cluster = self.cluster(1, **SMALL)
+        cluster.execute(THINGS + "root.site.raw = b'abc'")
+        cluster.command("history", "keep", "plain")
+        cluster.execute("root.site['a/b'] = 'no file can have this name'")
+        cluster.command("history", "keep", "hidden")
+        cluster.command("get", "site", "--at", "plain", "--to", "old/plain")
+        cluster.command("get", "site/raw", "--at", "hidden", "--to", "old/raw")
+        self.assertFalse(has_booted_copy(cluster))
+        cluster.command("get", "site", "--at", "hidden", "--to", "old/hidden")
+        self.assertTrue(has_booted_copy(cluster))
+        cluster.execute("assert root.old.hidden.items() == root.site.items(); del root.site['a/b']")
+        cluster.execute("assert root.old.plain.items() == root.site.items()")
+        cluster.execute("assert root.old.raw == b'abc'")
+
+    def test_directory_that_does_not_fit_leaves_nothing(self):
+        cluster = self.cluster(1, **SMALL)
+        cluster.execute("root.full = Directory(); root.full.first = 'small'")
+        cluster.try_command("shell", "--", "sh", "-c", "cat /dev/zero >/full/large")
+        cluster.command("shell", "--", "sh", "-c",
+                        "truncate -s $(($(stat -c %s /full/large) * 2 / 3)) /full/large")
+        cluster.command("history", "keep", "then")
+        self.assertExit(cluster.try_command("get", "full", "--at", "then", "--to", "again"), FAILED,
+                        "does not take")
+        self.assertFalse(has_booted_copy(cluster))
+        cluster.execute("import os; assert 'again' not in root; "
+                        "assert not os.listdir('/usr/lib/eidolon/loose')")
+
+
 @slow
 class LinuxSystem(lab.TestCase):
     LOOK = "cd /srv/site; stat -c '%N %a %u:%g %h' . * */*; stat -c %Y index; cat index log"
@@ -358,13 +395,17 @@ class LinuxSystem(lab.TestCase):
         first, = cluster.moments()  # there is one from the start
         shell("mkdir -p /srv/site/secret; cd /srv/site; echo hello >index; ln index again; "
               "ln -s index link; echo x >secret/key; chown -R 77:88 secret; chmod 700 secret; "
-              "touch -d '2020-02-02 02:02' index; echo first >log")
+              "touch -d '2020-02-02 02:02' index; echo first >log; "
+              "mkdir mounted; mount -t tmpfs none mounted; echo y >mounted/file; rm $(which tar)")
         then = shell(self.LOOK)
         cluster.command("history", "keep", "then")
-        shell("rm -rf /srv/site/* /etc; echo new >/srv/new")
+        shell("umount /srv/site/mounted; rm -rf /srv/site/* /etc; echo new >/srv/new")
         missing = cluster.try_command("get", "/srv/new", "--at", "then", "--to", "/srv/other")
         self.assertExit(missing, FAILED, "was not there")
+        self.assertExit(cluster.try_command("get", "/proc/1", "--at", "then", "--to", "/srv/other"),
+                        FAILED, "only a running world")
         cluster.command("get", "/srv/site", "--at", "then", "--to", "/srv/site")
+        self.assertFalse(has_booted_copy(cluster))
         self.assertEqual(shell(self.LOOK), then)
         self.assertEqual(shell("ls /srv; ls -d /etc 2>/dev/null || true"), "new\nsite\n")
         cluster.command("rewind", first["number"], "--yes")
