@@ -155,7 +155,10 @@ ARGUMENTS = {
     "forward": {**MAPPING, "--listen": "DIR 80 --listen lan => IPv4 address"},
     "move": {**NODE, "--force": "processor unless_it_is_forced"},
     "network set": {option: f"DIR {option} none => for a cluster on hosts"
-                    for option in ("--world-address", "--gateway", "--resolver", "--mtu")},
+                    for option in ("--world-address", "--gateway", "--resolver", "--mtu")} | {
+        "--heartbeat": "fleet_operation timers_change_in_both_directions",
+        "--election-timeout": "fleet_operation timers_change_in_both_directions",
+        "--adaptive-timers": "DIR --adaptive-timers --heartbeat 20 => leave it out"},
     "vlan": {"SETTING": "DIR 20:192.168.20.5/24 => for a cluster on hosts"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere", "--step": "upgrade_clock steps_it_back"},
     "upgrade": {"--to": "DIR --to missing => missing",

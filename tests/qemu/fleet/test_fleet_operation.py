@@ -74,6 +74,12 @@ class Local(test_fleet_members.Local):
             self.assert_nodes([1, 2, 3])
         self.assertNotIn("restarts", change(*options).stderr)
 
+    def test_timers_return_to_their_default(self):
+        result = lab.eidolon("network", "set", self.directory, "--adaptive-timers")
+        self.assertEqual(result.stdout, "heartbeat 50 ms, election timeout 200 ms, adaptive\n")
+        self.assertEqual(timers_of(self.directory / "node1/boot.conf"), (50, 200))
+        self.assert_nodes([1])
+
 
 @slow
 class TwoDirectories(host_site.Site):
