@@ -22,12 +22,13 @@ static bool stays(const struct node *node, const struct roster_head *next, unsig
     return keeps_key(node, next, number) && node_set_has(roster_staying(next), number);
 }
 
-/* Does `next` replace or remove a node that is not connected? That cannot wait until all nodes have
- * shown their release. One that returns with an older release gets no links until its upgrade. */
+/* Does `next` replace or remove a node that is down or behind? That cannot wait until all nodes
+ * have shown their release. One that returns with an older one gets no links until its upgrade. */
 static bool is_repair(const struct node *node, const struct roster_head *next)
 {
-    FOR_EACH_NODE (peer, node_peers(node)) {
-        if (!peers_is_up(node->peers, peer, PEERS_LANE_RAFT) && !stays(node, next, peer)) {
+    const node_set unready = node_peers(node) & ~group_ready(node->group);
+    FOR_EACH_NODE (peer, unready) {
+        if (!stays(node, next, peer)) {
             return true;
         }
     }

@@ -2,7 +2,6 @@
 
 import os
 import pathlib
-import re
 import signal
 import subprocess
 
@@ -107,15 +106,9 @@ class Interrupted(Local):
     def generation(self):
         return self.plant.status()["roster"]["generation"]
 
-    def lose(self, node):
-        self.plant.command("node", "kill", node)
-        lab.wait_until(lambda: re.search(rf"\nmember {node} .* ready 0",
-                                         self.plant.command("node", "manage", 1, "status")),
-                       "the leader misses the node")
-
     def leave_replacement_unfinished(self, node):
         """The new node has the old number, and is healthy."""
-        self.lose(node)
+        self.plant.command("node", "kill", node)
         self.kill_at("with a new key", "replace", node)
         self.plant.try_command("node", "start", node)  # unless the command has
         lab.wait_until(lambda: self.plant.node(node)["state"] == "up", "the new node is up")
@@ -129,7 +122,7 @@ class Interrupted(Local):
 
         self.leave_replacement_unfinished(2)
         before = self.generation()
-        self.lose(2)
+        self.plant.command("node", "kill", 2)
         self.assertExit(self.plant.try_command("node", "replace", 2), OK, "with a new key")
         self.assertEqual(self.generation(), before + 1)
         self.assert_nodes([1], [2])

@@ -44,8 +44,6 @@ class DeadNode(FilesCase):
         self.write(cluster, "old")
         cluster.command("upgrade")
         cluster.kill(3)
-        wait_until(lambda: re.search(r"\nmember 3 .* generation - ", cluster.command(
-            "node", "manage", cluster.wait_host(other_than=3), "status")), "its link has ended")
         self.assertExit(cluster.try_command("node", "add", "--spare"), FAILED, "not finalized")
         self.assertEqual(formats(cluster, (1, 2)), {"finalized 0 cipher chacha"})
         self.assertExit(cluster.try_command("node", "replace", 3), OK, "finalized the cluster")

@@ -253,7 +253,7 @@ static bool leader_may_finalize(const struct cluster *cluster, const struct clus
             return false;
         }
     }
-    return (cluster->members & ~status->nodes[status->leader].roster.linked) != 0;
+    return (cluster->members & ~status->nodes[status->leader].roster.ready) != 0;
 }
 
 static const char *find_obstacle(const struct cluster *cluster, const struct cluster_status *status,
@@ -319,6 +319,17 @@ static enum outcome require_same_roster(const struct cluster *cluster,
     return OUTCOME_OK;
 }
 
+/* An election may be in progress, or the leader has not yet noticed that a node is down. */
+static bool is_unsteady(const struct cluster *cluster, const struct cluster_status *status)
+{
+    FOR_EACH_NODE (node, cluster->members & status->nodes[status->leader].roster.ready) {
+        if (status->nodes[node].need == NEED_START) {
+            return true;
+        }
+    }
+    return status->leader == 0 && status->state != CLUSTER_STOPPED;
+}
+
 enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status *status,
                                  const char *verb, struct roster_draft *draft)
 {
@@ -330,7 +341,7 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     TRY(operation_claim(cluster, verb));
     TRY(roster_client_refresh(cluster, status));
     const uint64_t deadline_ms = clock_ms() + COMMAND_ELECTION_WAIT_MS;
-    while (status->leader == 0 && status->state != CLUSTER_STOPPED && clock_ms() < deadline_ms) {
+    while (is_unsteady(cluster, status) && clock_ms() < deadline_ms) {
         sleep_ms(POLL_MS);
         TRY(roster_client_refresh(cluster, status));
     }
