@@ -71,8 +71,9 @@
  *   agent operation set BASE64
  *                     store such a record, and renew the lease. `error STALE`: the agent has one
  *                     that is later than its `previous`
- *   agent operation renew
- *                     the record's holder runs for OPERATION_LEASE_MS more; kept in RAM
+ *   agent operation renew HOLDER
+ *                     HOLDER runs for OPERATION_LEASE_MS more; kept in RAM. `error STALE`: the
+ *                     record has another one
  *   agent kernel FROM BASE64
  *                     upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX

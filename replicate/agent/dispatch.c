@@ -53,7 +53,7 @@ static const struct handler {
     {"settings all", builtin_serve_all_settings, 0},
     {"configure", builtin_serve_configure, QUEUED | ARGUMENTS},
     {"operation", builtin_serve_operation, 0},
-    {"operation renew", builtin_serve_operation_renew, 0},
+    {"operation renew", builtin_serve_operation_renew, ARGUMENTS},
     {"operation set", builtin_serve_operation_set, QUEUED | ARGUMENTS},
     {"roster", builtin_roster_get, 0},
     {"roster keep", builtin_roster_keep, QUEUED | DATA | GUEST},

@@ -1,6 +1,7 @@
 #include "replicate/agent/member.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 enum { KEY_BYTES = 32, TIME_SERVER_OFFSET = offsetof(struct boot_config, time_server) };
 
@@ -334,4 +335,11 @@ enum status member_set_operation(const char *base64, struct agent_operation *sto
     }
     *stored = offered;
     return STATUS_OK;
+}
+
+bool member_holds_operation(const char *holder, const struct agent_operation *stored)
+{
+    char text[24];
+    (void)snprintf(text, sizeof text, "%llu", (unsigned long long)stored->holder);
+    return stored->holder != 0 && strcmp(text, holder) == 0;
 }

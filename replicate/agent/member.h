@@ -12,6 +12,7 @@
 #include "include/boot_owner.h"
 
 #define MEMBER_REMOVED "it was removed from the cluster, or replaced"
+#define MEMBER_OTHER_HOLDER "another command holds the operation, or none"
 
 uint64_t member_config_checksum(const struct boot_config *config);
 
@@ -69,5 +70,8 @@ bool member_timers_are_valid(uint32_t heartbeat_ms, uint32_t election_timeout_ms
 /* Replace *stored with the argument of `agent operation set`. INVALID, STALE: as above. */
 MUST_CHECK enum status member_set_operation(const char *base64, struct agent_operation *stored,
                                             const char **why);
+
+/* May the argument of `agent operation renew` renew the lease of `stored`? */
+bool member_holds_operation(const char *holder, const struct agent_operation *stored);
 
 #endif

@@ -13,10 +13,19 @@ void builtin_serve_operation(struct builtin_agent *agent, struct builtin_request
     builtin_reply_ok(agent, request);
 }
 
-void builtin_serve_operation_renew(struct builtin_agent *agent, struct builtin_request *request)
+static void renew(struct builtin_agent *agent, struct builtin_request *request)
 {
     agent->lease_end_ns = builtin_now_ns(agent) + (uint64_t)OPERATION_LEASE_MS * NS_PER_MS;
     builtin_reply_ok(agent, request);
+}
+
+void builtin_serve_operation_renew(struct builtin_agent *agent, struct builtin_request *request)
+{
+    if (member_holds_operation(request->arguments, &agent->settings.operation)) {
+        renew(agent, request);
+    } else {
+        builtin_reply_error(agent, request, STATUS_STALE, MEMBER_OTHER_HOLDER);
+    }
 }
 
 void builtin_serve_operation_set(struct builtin_agent *agent, struct builtin_request *request)
@@ -25,7 +34,7 @@ void builtin_serve_operation_set(struct builtin_agent *agent, struct builtin_req
     const enum status status =
         member_set_operation(request->arguments, &builtin_settings_edit(agent)->operation, &why);
     if (status == STATUS_OK) {
-        builtin_settings_save(agent, request, builtin_serve_operation_renew);
+        builtin_settings_save(agent, request, renew);
     } else {
         builtin_reply_error(agent, request, status, "%s", why);
     }

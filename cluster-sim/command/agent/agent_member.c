@@ -296,7 +296,11 @@ static const char *serve_operation(const char *arguments)
                        (unsigned)(lease_end_ms > now_ms ? lease_end_ms - now_ms : 0), text);
         return reply;
     }
-    if (strcmp(arguments, " renew") != 0) {
+    if (strncmp(arguments, " renew ", 7) == 0) {
+        if (!member_holds_operation(arguments + 7, &record)) {
+            return refuse(STATUS_STALE, MEMBER_OTHER_HOLDER);
+        }
+    } else {
         const enum status status = strncmp(arguments, " set ", 5) == 0
                                        ? member_set_operation(arguments + 5, &record, &why)
                                        : STATUS_INVALID;

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sched.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -87,7 +88,7 @@ static uint64_t identify_directory(void)
     }
     (void)stat(".", &about);
     const uint64_t place[] = {about.st_dev, about.st_ino};
-    return hash64(hash64(0, boot, sizeof boot), place, sizeof place) | 1;
+    return hash64(hash64(0, boot, sizeof boot), place, sizeof place) >> 1 | 1;
 }
 
 /* Users type these words, and an agent may lie. */
@@ -129,7 +130,7 @@ static void read_view(const struct cluster *cluster, node_set nodes, struct view
     static struct background_call calls[COMMAND_NODES_MAX];
     struct agent_operation *newest = &view->newest, record;
     *view = (struct view){.holder = identify_directory(), .oldest = UINT64_MAX};
-    operation_file_recall(cluster, newest);
+    const bool has_file = operation_file_read(newest) == 0;
     nodes = placement_of(cluster)->has_agents ? nodes : 0;
     ask_agents(calls, nodes, "agent operation");
     FOR_EACH_NODE (node, nodes) {
@@ -141,6 +142,7 @@ static void read_view(const struct cluster *cluster, node_set nodes, struct view
             *newest = record.revision > newest->revision ? record : *newest;
         }
     }
+    operation_file_add_older(cluster, !has_file, newest);
     make_safe(newest->verb, sizeof newest->verb);
     make_safe(newest->machine, sizeof newest->machine);
     for (unsigned kind = 0; kind < OPERATION_KINDS; kind++) {
@@ -199,6 +201,7 @@ enum operation_kind operation_find_abandoned(const struct agent_operation *recor
 /* --- Writing --- */
 
 /* Store view->newest under the next revision, whose low bits are random so that rivals differ.
+ * DIR's copy alone keeps its revision, or it could outrank what other directories store meanwhile.
  * Returns 0 if any copy has it, EBUSY if a rival was first, or the errno value of DIR's copy. */
 static int write_view(struct view *view)
 {
@@ -222,6 +225,7 @@ static int write_view(struct view *view)
         }
         is_stored |= status == STATUS_OK;
     }
+    record->revision = is_stored ? record->revision : record->previous;
     error = operation_file_write(record);
     return is_stored ? 0 : error;
 }
@@ -273,6 +277,9 @@ enum outcome operation_step(const struct cluster *cluster, const char *verb, con
 
 enum outcome operation_done(const struct cluster *cluster, const char *verb)
 {
+    if (find_verb(verb).kind == OPERATION_SIZES) {
+        unlink(RESIZING_FILE);
+    }
     return update(cluster, verb, "");
 }
 
@@ -294,15 +301,17 @@ enum outcome operation_drop(const struct cluster *cluster, const char *verb, con
 static void *renew(void *context)
 {
     struct claim *claim = context;
+    char request[48];
     /* The command may change its working directory. */
     if (unshare(CLONE_FS) != 0 || fchdir(claim->directory) != 0) {
         progress("warning: other directories will take this command for abandoned: %s",
                  strerror(errno));
         return NULL;
     }
+    (void)snprintf(request, sizeof request, "agent operation renew %" PRIu64, claim->holder);
     for (;;) {
         sleep_ms(RENEW_MS);
-        ask_agents(claim->calls, node_set_up_to(COMMAND_NODES_MAX), "agent operation renew");
+        ask_agents(claim->calls, node_set_up_to(COMMAND_NODES_MAX), request);
     }
 }
 

@@ -132,7 +132,10 @@ static enum outcome send_to(const struct cluster *cluster, const struct settings
 static enum outcome store(struct cluster *cluster, struct settings_change *change)
 {
     enum outcome first = OUTCOME_OK;
-    TRY(operation_step(cluster, change->verb, change->options));
+    if (change->survey.lagging != 0 ||
+        !member_has_same_shared(&change->survey.newest, &change->target)) {
+        TRY(operation_step(cluster, change->verb, change->options));
+    }
     TRY(stop_for_address(cluster, change));
     TRY(node_settings_keep(cluster, &change->target));
     FOR_EACH_NODE (node, placement_of(cluster)->has_agents ? cluster->members : 0) {
@@ -198,8 +201,7 @@ static enum outcome require_done(const struct cluster *cluster,
     FOR_EACH_NODE (node, change->sets == SETS_VLAN ? change->survey.answered : cluster->members) {
         struct agent_settings settings;
         if (node_ops(cluster)->read_settings(cluster, node, &settings) != OUTCOME_OK ||
-            settings.needs_restart ||
-            settings.network.revision != change->target.network.revision) {
+            settings.needs_restart || !member_has_same_shared(&settings, &change->target)) {
             return fail_unfinished(cluster, change, node, "it does not confirm these settings");
         }
     }

@@ -198,6 +198,20 @@ static void plan_transition(const struct agent_settings *wanted)
     }
 }
 
+/* The nodes may have only those of the transition. */
+static enum outcome refuse_unfinished_timers(const struct cluster *cluster)
+{
+    struct agent_operation record;
+    operation_look(cluster, node_settings_reachable(cluster, &change.status), &record);
+    const char *words = record.unfinished[OPERATION_SETTINGS];
+    return strstr(words, heartbeat_option.name) == NULL &&
+                   strstr(words, election_timeout_option.name) == NULL &&
+                   strstr(words, adaptive_option.name) == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "a change of the timers needs its options: %s %s",
+                              command_name(), words);
+}
+
 /* --- The command --- */
 
 static void describe_options(const struct arguments *arguments)
@@ -259,6 +273,7 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
     TRY(check_options(cluster, arguments, &options));
     describe_options(arguments);
     TRY(rolling_begin(cluster, &change.status, VERB, NULL));
+    TRY(change.options[0] == '\0' ? refuse_unfinished_timers(cluster) : OUTCOME_OK);
     TRY(settings_change_read(cluster, &change));
     TRY(placement_of(cluster)->has_agents ? plan_network(cluster, &options) : OUTCOME_OK);
     struct agent_settings wanted = change.target;
@@ -276,6 +291,7 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
     if (!member_has_same_shared(&wanted, &change.target)) {
         progress("all nodes tolerate both the old and the new timers; each restarts once more");
         TRY(settings_change_read(cluster, &change));
+        TRY(plan_timers(cluster, arguments, &wanted));
         change.target = wanted;
         TRY(settings_change_store(cluster, &change));
         TRY(settings_change_restart(cluster, &change));

@@ -431,9 +431,18 @@ static void add_option(char options[OPTIONS_BYTES], const char *name, unsigned m
     }
 }
 
+/* A new --memory replaces an unfinished one, but no other size. */
+static bool lacks_more_than_memory(const char *unfinished)
+{
+    int used = 0;
+    (void)sscanf(unfinished, "resize DIR --memory %*u%n", &used);
+    return unfinished[used] != '\0';
+}
+
 enum outcome resize_cluster(struct cluster *cluster, const struct resize_request *request)
 {
     static struct cluster larger;
+    struct agent_operation record;
     char options[OPTIONS_BYTES] = "";
     add_option(options, "--size", request->size_mib);
     add_option(options, "--memory", request->memory_mib);
@@ -460,10 +469,11 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     TRY(check_own_memory(&larger));
     TRY(is_only_memory(request) ? operation_claim_repair(cluster, "resize")
                                 : operation_claim(cluster, "resize"));
-    const bool was_unfinished = operation_is_unfinished(cluster, cluster->members, OPERATION_SIZES);
+    operation_look(cluster, cluster->members, &record);
+    const bool was_unfinished = lacks_more_than_memory(record.unfinished[OPERATION_SIZES]);
     /* Some nodes may have the new sizes already, from another directory. */
-    TRY(rolling_begin(was_unfinished ? &larger : cluster, &status, "resize",
-                      is_only_memory(request) ? NULL : "it grows while it runs"));
+    TRY(rolling_begin(record.unfinished[OPERATION_SIZES][0] != '\0' ? &larger : cluster, &status,
+                      "resize", is_only_memory(request) ? NULL : "it grows while it runs"));
     const bool has_no_quorum =
         is_only_memory(request) && !status.undeployed && !finds_leader(cluster);
     if (!has_no_quorum) {

@@ -188,7 +188,7 @@ enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
 {
     const struct values edited = values_of(cluster);
     struct agent_operation record;
-    operation_file_recall(cluster, &record);
+    operation_file_add_older(cluster, operation_file_read(&record) != 0, &record);
     const bool resizes = strcmp(verb, "resize") == 0 || record.unfinished[OPERATION_SIZES][0] != 0;
     bool is_accepted[KEYS] = {
         [WORLD_MIB] = resizes,

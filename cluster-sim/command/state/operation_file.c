@@ -39,18 +39,17 @@ const char *operation_sizes_options(const struct cluster *cluster, char text[OPE
     return text;
 }
 
-void operation_file_recall(const struct cluster *cluster, struct agent_operation *record)
+void operation_file_add_older(const struct cluster *cluster, bool with_journal,
+                              struct agent_operation *record)
 {
     char options[OPERATION_SIZES_BYTES];
-    if (operation_file_read(record) == 0) {
-        return;
-    }
-    if (access(RESIZING_FILE, F_OK) == 0) {
+    if (record->unfinished[OPERATION_SIZES][0] == '\0' && access(RESIZING_FILE, F_OK) == 0) {
         (void)snprintf(record->unfinished[OPERATION_SIZES], OPERATION_WORDS_BYTES, "resize DIR%s",
                        operation_sizes_options(cluster, options));
     }
     /* It begins with the command's words. */
-    const int journal = open(NODE_CHANGE_FILE, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    const int journal =
+        with_journal ? open(NODE_CHANGE_FILE, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     if (journal >= 0) {
         if (read(journal, record->unfinished[OPERATION_MEMBERS], OPERATION_WORDS_BYTES - 1) < 0) {
             progress("cannot read %s/" NODE_CHANGE_FILE ": %s", cluster->shown, strerror(errno));

@@ -11,9 +11,10 @@
 MUST_CHECK int operation_file_read(struct agent_operation *record);
 MUST_CHECK int operation_file_write(const struct agent_operation *record);
 
-/* The record as far as DIR knows it. Without that file, it has what earlier releases have left
- * unfinished: DIR/resizing and DIR/node-change. */
-void operation_file_recall(const struct cluster *cluster, struct agent_operation *record);
+/* Add what an earlier release has left unfinished: DIR/resizing, and `with_journal` the change of
+ * members in DIR/node-change, which this release writes too. */
+void operation_file_add_older(const struct cluster *cluster, bool with_journal,
+                              struct agent_operation *record);
 
 /* The options of `resize` that lead to the cluster's sizes from any smaller ones. */
 enum { OPERATION_SIZES_BYTES = 128 };

@@ -369,6 +369,9 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     if (change.blamed != 0) {
         outcome = go_back(cluster, &change);
     }
+    if (outcome != OUTCOME_OK) {
+        status_collect(cluster, &status); /* a node may have rebooted since */
+    }
     const bool is_unchanged = outcome != OUTCOME_OK && all_run_previous(cluster);
     settle_spare(outcome == OUTCOME_OK, is_unchanged);
     if (outcome == OUTCOME_OK) {

@@ -217,7 +217,7 @@ class TestStart(fakes.FakeTestCase):
         self.assertExit(cluster.try_command("node", "start", 1), FAILED, "boot configuration", "damaged")
         with open(self.path(cluster, 2, "boot.conf"), "r+b") as file:
             file.truncate(100)
-        self.assertExit(cluster.try_command("node", "start", 2), FAILED, "wrong size")
+        self.assertExit(cluster.try_command("node", "start", 2), FAILED, "it is damaged")
 
     def test_an_interrupt_during_start_is_told_and_start_can_go_on(self):
         cluster = self.fake_cluster(world=False, start=False)

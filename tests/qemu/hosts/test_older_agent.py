@@ -13,10 +13,11 @@ class MixedReleases(OnHosts):
     """One node, created by the older release."""
 
     OPTIONS = ("--world-memory", "32", "--memory", "192", "--disk", "128")
+    OLDER = compat.RELEASE_0_8_5
     AGENT_IS_OLDER = True
 
     def make(self):
-        older = compat.released_command(self.place, compat.RELEASE_0_8_5)
+        older = compat.released_command(self.place, self.OLDER)
         self.agent = older if self.AGENT_IS_OLDER else lab.EIDOLON
         self.command = lab.EIDOLON if self.AGENT_IS_OLDER else older
         del self.hosts[1:]

@@ -87,8 +87,8 @@ class OneNode(kernel_slots.TestCase):
         good, before = kernel_variants.good(self.place), f"{self.plant.directory}/kernel.before"
         self.interrupt_upgrade(machine, good)
         self.assertKeeps(KERNEL)
-        self.assertIn("on trial", self.plant.command("status"))
-        self.assertExit(self.plant.try_command("upgrade", "--finalize"), lab.FAILED, "on trial")
+        self.assertIn("on trial", self.plant.try_command("status").stdout)
+        self.assertExit(self.plant.try_command("upgrade", "--finalize"), lab.FAILED, "unfinished")
         self.upgrade(before, lab.OK, "node 1 has no watchdog")
         self.assertRuns(KERNEL)
         self.interrupt_upgrade(machine, good)

@@ -8,7 +8,7 @@ enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };
 
 static void set(uint64_t previous, uint64_t revision, const char *part)
 {
-    const struct agent_operation record = {.revision = revision, .previous = previous};
+    const struct agent_operation record = {.revision = revision, .previous = previous, .holder = 3};
     char line[2 * sizeof record] = "agent operation set ";
     const size_t used = strlen(line);
     sodium_bin2base64(line + used, sizeof line - used, (const uint8_t *)&record, sizeof record,
@@ -59,9 +59,10 @@ static void test_agent_operation_lease_ends_unless_it_is_renewed(void **state)
     for (unsigned round = 0; round < 3; round++) {
         fake_agent_run(&fake, OPERATION_LEASE_MS / 2);
         expect("agent operation", "lease left_ms 7");
-        expect("agent operation renew", "ok\n");
+        expect("agent operation renew 3", "ok\n");
     }
     fake_agent_run(&fake, OPERATION_LEASE_MS);
+    expect("agent operation renew 5", "error STALE");
     expect("agent operation", "lease left_ms 0\n");
 }
 

@@ -34,7 +34,6 @@ struct change {
     struct plan_facts facts; /* its members follow each step */
     struct journal journal;
     unsigned steps_done;
-    bool is_refused; /* its first roster was offered, and is not committed */
 };
 
 static const char *verb_of(const struct change *change)
@@ -299,7 +298,7 @@ static enum outcome choose_plan(struct change *change)
     const bool is_valid =
         member_plan_locate(&journal->plan, change->facts.members, &change->steps_done);
     if (!operation_is_unfinished(change->cluster, change->cluster->members, OPERATION_MEMBERS) &&
-        (!is_valid || change->steps_done == journal->plan.step_count)) {
+        (!is_valid || (!is_same && change->steps_done == journal->plan.step_count))) {
         warn_of_leftovers(change); /* it has ended, perhaps in another directory */
         TRY(journal_remove(change->cluster));
         return make_plan(change);
@@ -323,6 +322,7 @@ static enum outcome choose_plan(struct change *change)
                             command_name(), change->cluster->shown);
     }
     if (is_same) { /* its first roster may still be on its way, so make an equal one */
+        TRY(operation_done(change->cluster, verb_of(change))); /* in case that is refused now */
         memcpy(change->facts.entropy, journal->entropy, sizeof journal->entropy);
     }
     return make_plan(change);
@@ -344,9 +344,16 @@ static enum outcome commit_step(struct change *change)
     }
     TRY(operation_step(change->cluster, verb_of(change), options_of(change)));
     member_plan_apply(plan, step, change->facts.members);
-    change->is_refused = step == 0;
-    TRY(members_commit(change->cluster, &change->status, &change->draft, change->facts.members));
-    change->is_refused = false;
+    const uint64_t generation = change->cluster->generation;
+    const enum outcome outcome =
+        members_commit(change->cluster, &change->status, &change->draft, change->facts.members);
+    if (outcome == OUTCOME_FAILED && step == 0) {
+        status_collect(change->cluster, &change->status);
+        if (change->status.leader != 0 && leader_report(change)->generation == generation) {
+            TRY(operation_done(change->cluster, verb_of(change))); /* the leader has refused it */
+        }
+    }
+    TRY(outcome);
     change->steps_done++;
     FOR_EACH_NODE (node, step == 0 ? plan->joining : 0) {
         progress("node %u joins%s", node,
@@ -468,8 +475,7 @@ static enum outcome run_change(struct change *change)
         return operation_drop(change->cluster, verb_of(change), options_of(change));
     }
     outcome = outcome == OUTCOME_OK ? run_plan(change) : outcome;
-    /* Its node is gone, or the leader has refused its first roster. */
-    if (outcome == OUTCOME_NOT_FOUND || (outcome == OUTCOME_FAILED && change->is_refused)) {
+    if (outcome == OUTCOME_NOT_FOUND) {
         TRY(operation_drop(change->cluster, verb_of(change), options_of(change)));
     }
     if (outcome != OUTCOME_OK) {
