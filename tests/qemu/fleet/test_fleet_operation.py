@@ -165,14 +165,14 @@ class With0141(MixedReleases):
 
     def change_settings(self):
         self.wait_state("ok")
-        self.done("network", "set", self.directory, "--resolver", "192.0.2.53", timeout=300)
+        self.done("network", "set", self.directory, "--resolver", "198.51.100.53", timeout=300)
         self.done("vlan", self.directory, "20:192.0.2.5/24", timeout=300)
         self.done("resize", self.directory, "--size", "1G", timeout=300)
         self.wait_state("ok")
         with open(f"{self.files(self.hosts[0])}/cluster") as file:
             lines = set(file.read().splitlines())
         self.assertLessEqual(
-            {"resolver 192.0.2.53", "vlan 20:192.0.2.5/24", "world_memory_mib 1024"}, lines)
+            {"resolver 198.51.100.53", "vlan 20:192.0.2.5/24", "world_memory_mib 1024"}, lines)
 
 
 @release
