@@ -3,6 +3,7 @@
 #include "cluster-sim/command/client/transfer.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,7 @@ static const struct command_option to_option = {
 enum {
     DEPTH_MAX = 32,        /* the deepest nesting of a path in the world */
     PIECE_BYTES = 1 << 20, /* of a file, in memory; a longer pipe needs a temporary file */
+    APPEND_MS = 100,       /* an append sets a file's time first, and its size within this */
 };
 
 #define CHANGED "it has changed while it was read; try again when nothing writes to it"
@@ -138,33 +140,57 @@ static enum outcome cancel_last_request(struct sending *sending)
 
 struct source {
     FILE *file;
-    struct stat facts; /* when it was opened */
+    struct stat facts; /* after the last read */
     uint64_t bytes;    /* in all */
     size_t got;        /* of those, in `piece` */
     const char *wrong;
 };
 
 /* The time of a file of size 0 does not count: it may be one of /proc. */
+static bool has_changed(const struct stat *then, const struct stat *now)
+{
+    return S_ISREG(now->st_mode) &&
+           (now->st_size < then->st_size ||
+            (now->st_size == then->st_size && now->st_size > 0 &&
+             memcmp(&now->st_mtim, &then->st_mtim, sizeof now->st_mtim) != 0));
+}
+
+/* A file that grows is taken for one that is appended to, whose beginning stays as it is. */
 static void read_piece(struct source *source)
 {
     struct stat now;
-    const struct stat *then = &source->facts;
     source->got = fread(piece, 1, sizeof piece, source->file);
     if (ferror(source->file) || fstat(fileno(source->file), &now) != 0) {
         source->wrong = strerror(errno);
-    } else if (S_ISREG(now.st_mode) && (now.st_size != then->st_size ||
-                                        (now.st_size > 0 && memcmp(&now.st_mtim, &then->st_mtim,
-                                                                   sizeof now.st_mtim) != 0))) {
+        return;
+    }
+    if (now.st_size == source->facts.st_size && has_changed(&source->facts, &now)) {
+        sleep_ms(APPEND_MS);
+        source->wrong = fstat(fileno(source->file), &now) == 0 ? NULL : strerror(errno);
+    }
+    if (has_changed(&source->facts, &now)) {
         source->wrong = CHANGED;
     }
+    source->facts = now;
+}
+
+/* Unnamed, in $TMPDIR if that is set and its file system allows it, or else in /tmp. */
+static FILE *open_temporary(void)
+{
+    const char *directory = getenv("TMPDIR");
+    if (directory == NULL || *directory != '/') {
+        return tmpfile();
+    }
+    const int file = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    return file >= 0 ? fdopen(file, "w+") : errno == EOPNOTSUPP ? tmpfile() : NULL;
 }
 
 /* A request begins with the size, which a pipe or a file of /proc does not tell. So this replaces
  * the source, whose first piece is read, by a temporary copy. */
 static void spool(struct source *source, uint64_t bytes_max)
 {
-    static char why[128];
-    FILE *copy = tmpfile();
+    static char why[160];
+    FILE *copy = open_temporary();
     bool is_written = copy != NULL;
     for (source->bytes = 0;
          is_written && source->wrong == NULL && source->got > 0 && source->bytes <= bytes_max;) {
@@ -175,7 +201,8 @@ static void spool(struct source *source, uint64_t bytes_max)
         }
     }
     if (!is_written || fseek(copy, 0, SEEK_SET) != 0 || fstat(fileno(copy), &source->facts) != 0) {
-        (void)snprintf(why, sizeof why, "a temporary copy cannot be written to /tmp: %s",
+        (void)snprintf(why, sizeof why,
+                       "a temporary copy cannot be written: %s; set TMPDIR to another directory",
                        strerror(errno));
         source->wrong = why;
     }
@@ -206,7 +233,7 @@ static void begin_source(struct source *source, const struct cluster *cluster)
     }
 }
 
-/* The last piece is sent only if the file is still as it was opened. */
+/* The last piece is sent only if the file has not changed, other than by growing. */
 static enum outcome send_source(struct sending *sending, struct source *source, const char *target,
                                 unsigned rights)
 {
@@ -219,6 +246,9 @@ static enum outcome send_source(struct sending *sending, struct source *source, 
             return OUTCOME_OK;
         }
         read_piece(source);
+        if (source->got > left && (uint64_t)source->facts.st_size > source->bytes) {
+            source->got = (size_t)left;
+        }
         if (source->wrong == NULL && (source->got == 0 || source->got > left)) {
             source->wrong = CHANGED;
         }

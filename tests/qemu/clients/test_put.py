@@ -92,6 +92,27 @@ class Put(lab.Shared, OneWorld):
                 file.write("new")
         self.check_change(overwrite)
 
+    def test_file_that_is_appended_to_arrives(self):
+        log, data = self.here / "log", os.urandom(MIB + 1) * 12
+        log.write_bytes(data)
+        put = self.begin_put("log")
+        with open(log, "ab", buffering=0) as file:
+            while put.poll() is None:
+                file.write(b"x")
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    put.wait(0.001)
+        self.assertEqual((put.communicate()[0], put.returncode), ("", OK))
+        count = int(self.shell("wc -c </to/log"))
+        self.assertGreaterEqual(count, len(data))
+        self.assertIn(hashlib.md5(log.read_bytes()[:count]).hexdigest(),
+                      self.shell("md5sum /to/log"))
+
+    def test_long_pipe_is_buffered_in_tmpdir(self):
+        result = subprocess.run([EIDOLON, "put", self.world.directory, "/dev/stdin", "--to", "/to"],
+                                input="x" * 2 * MIB, text=True, capture_output=True,
+                                env={**os.environ, "TMPDIR": str(self.here / "missing")})
+        self.assertExit(result, FAILED, "No such file or directory; set TMPDIR")
+
     def test_standard_input_of_any_length_arrives(self):
         for count in 0, 5, MIB, 2 * MIB + 5:
             text = os.urandom(count).hex()[:count]
