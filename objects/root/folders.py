@@ -41,7 +41,7 @@ marks_announced = 0
 def announce_objects(has_others: bool = False) -> None:
     """Lets the Linux layer know whether a crash would take objects with it."""
     global has_unmarked, is_announced, marks_announced
-    if has_others and not has_unmarked and os.path.islink(nodes.ALL_MARKED):
+    if has_others and has_marks and not has_unmarked and os.path.islink(nodes.ALL_MARKED):
         nodes.remove(nodes.ALL_MARKED)
     if is_announced is None or has_others and has_unmarked and is_announced:
         return

@@ -245,8 +245,7 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
 
 /* --- A copy that is only read --- */
 
-/* Held until this process and the remover have closed it. Negative: said. */
-static int be_alone(const struct cluster *cluster)
+int copy_lock(const struct cluster *cluster)
 {
     int lock = open(COPY_DIRECTORY ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {
@@ -278,7 +277,7 @@ static _Noreturn void remove_afterwards(const struct cluster *cluster, int alive
 
 static enum outcome start_remover(struct copy *copy, const struct cluster *cluster)
 {
-    int ends[2], lock = be_alone(cluster);
+    int ends[2], lock = copy_lock(cluster); /* the remover inherits it */
     if (lock < 0) {
         return OUTCOME_FAILED;
     }

@@ -77,7 +77,7 @@ static bool is_of_system(const char *path)
 {
     char name[16];
     (void)snprintf(name, sizeof name, "/%.*s/", (int)strcspn(path, "/"), path);
-    return strstr("/bin/boot/dev/etc/home/lib/lib32/lib64/libx32/media/mnt/opt/proc/root/run/sbin/"
+    return strstr("/bin/boot/dev/etc/home/lib32/lib64/libx32/media/mnt/opt/proc/root/run/sbin/"
                   "srv/sys/tmp/usr/var/",
                   name) != NULL;
 }
@@ -91,8 +91,12 @@ static enum outcome carry_from_disks(const struct item_transfer *transfer, bool 
         progress("the world had crashed or hung then, so only files are read, and no objects");
         return carry_files(transfer);
     }
-    const bool is_file = then.mode != 0 && !S_ISDIR(then.mode) &&
-                         (transfer->is_absolute || !is_of_system(transfer->from));
+    /* `lib` is the system's in some worlds only. As a target, Coming.finish takes it either way. */
+    const bool may_be_hidden = is_of_system(transfer->from) ||
+                               strncmp(transfer->from, "lib/", 4) == 0 ||
+                               strcmp(transfer->from, "lib") == 0;
+    const bool is_file =
+        then.mode != 0 && !S_ISDIR(then.mode) && (transfer->is_absolute || !may_be_hidden);
     *is_left = then.has_marks || (then.may_hide_objects && !is_file);
     if (*is_left) {
         return OUTCOME_OK;

@@ -19,8 +19,11 @@
 #include "cluster-sim/command/state/defaults.h"
 #include "include/check.h"
 
-/* In both worlds. A cluster has one copy at a time, so one name is enough. */
+/* In both worlds, which know it by this name (objects/root/tree.py). Commands take turns by
+ * copy_lock. One from another directory is not held off, so `coming` has a key: a command whose
+ * Coming has been replaced fails, and does not use the other's. */
 #define SESSION "eidolon-get"
+#define COMING "coming['taken over by another get (%s)']"
 #define PAST "__import__('_sessions').imports.own_part('past')"
 
 enum {
@@ -32,6 +35,7 @@ struct passage {
     const struct item_transfer *transfer;
     bool has_files;
     char from[REMOTE_NAME_BYTES_MAX], aside[REMOTE_NAME_BYTES_MAX]; /* of the files */
+    char key[48];
     FILE *lines;
     char source[COMMAND_SOURCE_BYTES_MAX];
     char *answer; /* the last one; from malloc */
@@ -123,7 +127,10 @@ static bool look_then(struct passage *passage)
 static enum outcome begin_now(struct passage *passage)
 {
     const char *said;
-    text_copy(passage->source, sizeof passage->source, "coming = " PAST ".Coming()");
+    (void)snprintf(passage->key, sizeof passage->key, "%d.%llu", (int)getpid(),
+                   (unsigned long long)clock_ms());
+    (void)snprintf(passage->source, sizeof passage->source,
+                   "coming = {}; " COMING " = " PAST ".Coming()", passage->key);
     enum outcome outcome = run_now(passage, &said);
     if (outcome == OUTCOME_OK && !take_path(said, passage->aside)) {
         return fail(passage, "the present world has no place for it");
@@ -151,7 +158,7 @@ static enum outcome pack_then(struct passage *passage)
 /* The next line that begins with `kind` and a space, without those. NULL: there is none. */
 static const char *next_line(struct passage *passage, char kind)
 {
-    static char line[COMMAND_SOURCE_BYTES_MAX - 32];
+    static char line[COMMAND_SOURCE_BYTES_MAX - 128];
     while (fgets(line, sizeof line, passage->lines) != NULL) {
         if (line[0] == kind && line[1] == ' ') {
             line[strcspn(line, "\r\n")] = 0;
@@ -166,11 +173,13 @@ static enum outcome make_now(struct passage *passage)
     char to[DIGITS_BYTES];
     const char *line, *said;
     while ((line = next_line(passage, 'p')) != NULL) {
-        (void)snprintf(passage->source, sizeof passage->source, "coming.take('%s')", line);
+        (void)snprintf(passage->source, sizeof passage->source, COMING ".take('%s')", passage->key,
+                       line);
         TRY(run_now(passage, &said));
     }
     format_hex((const uint8_t *)passage->transfer->to, strlen(passage->transfer->to), to);
-    (void)snprintf(passage->source, sizeof passage->source, "coming.finish('%s')", to);
+    (void)snprintf(passage->source, sizeof passage->source, COMING ".finish('%s')", passage->key,
+                   to);
     TRY(run_now(passage, &said));
     if (*said != 0) {
         progress("%s", said);
@@ -238,12 +247,17 @@ enum outcome item_carry_whole(const struct item_transfer *transfer)
 {
     static char no_objects[] = "p KF1ddC4=\n"; /* a pickle of ([], []) */
     static struct passage passage;
+    const int lock = copy_lock(transfer->now);
+    if (lock < 0) {
+        return OUTCOME_FAILED;
+    }
     passage.transfer = transfer;
     passage.has_files = true;
     text_copy(passage.from, sizeof passage.from, transfer->from);
     passage.lines = fmemopen(no_objects, strlen(no_objects), "r");
     CHECK(passage.lines != NULL);
     const enum outcome outcome = pass(&passage);
+    close(lock);
     (void)fclose(passage.lines);
     free(passage.answer);
     return outcome;

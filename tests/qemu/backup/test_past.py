@@ -1,5 +1,6 @@
 """The past of a world: moments are kept, listed and dropped, and all or one thing comes back."""
 
+import fcntl
 import glob
 import json
 import os
@@ -348,8 +349,11 @@ class SmallDisk(lab.TestCase):
         self.assertIn("the disks are small for this world", cluster.command("history"))
 
 
-def has_booted_copy(cluster):
-    return os.path.exists(os.path.join(cluster.directory, "moment-copy.lock"))
+def watch_for_copy(cluster):
+    """Returns a test whether a temporary node has been booted since: its log goes with it."""
+    log = os.path.join(cluster.directory, "renewal.log")
+    open(log, "x").close()
+    return lambda: not os.path.exists(log)
 
 
 @slow
@@ -360,14 +364,36 @@ class PythonWorld(lab.TestCase):
         cluster.command("history", "keep", "plain")
         cluster.execute("root.site['a/b'] = 'no file can have this name'")
         cluster.command("history", "keep", "hidden")
+        has_booted_copy = watch_for_copy(cluster)
         cluster.command("get", "site", "--at", "plain", "--to", "old/plain")
         cluster.command("get", "site/raw", "--at", "hidden", "--to", "old/raw")
-        self.assertFalse(has_booted_copy(cluster))
+        self.assertFalse(has_booted_copy())
         cluster.command("get", "site", "--at", "hidden", "--to", "old/hidden")
-        self.assertTrue(has_booted_copy(cluster))
+        self.assertTrue(has_booted_copy())
         cluster.execute("assert root.old.hidden.items() == root.site.items(); del root.site['a/b']")
         cluster.execute("assert root.old.plain.items() == root.site.items()")
         cluster.execute("assert root.old.raw == b'abc'")
+
+    def test_two_directories_at_once_take_turns(self):
+        cluster, gets = self.cluster(1, **SMALL), []
+        cluster.execute("for name in 'ab': root[name] = Directory(); root[name][name] = name")
+        cluster.command("history", "keep", "then")
+        with open(os.path.join(cluster.directory, "moment-copy.lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            for name in "ab":
+                get = subprocess.Popen([EIDOLON, "get", cluster.directory, name, "--at", "then",
+                                        "--to", f"lib/{name}"], text=True,
+                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                self.addCleanup(get.__exit__, None, None, None)
+                self.addCleanup(get.kill)
+                self.assertTrue(any("waiting for it" in line for line in get.stdout))
+                gets.append(get)
+        for get in gets:
+            self.assertEqual(get.wait(), OK, get.stdout.read())
+        cluster.execute("for name in 'ab': assert root.lib[name].items() == root[name].items()")
+        cluster.command("shell", "--", "sh", "-c", "mv /lib /usr/moved; ln -s usr/moved /lib")
+        cluster.command("get", "a", "--at", "then", "--to", "lib/c/d")  # now it is the system's
+        self.assertEqual(cluster.command("shell", "--", "cat", "/usr/moved/c/d/a"), "a")
 
     def test_directory_that_does_not_fit_leaves_nothing(self):
         cluster = self.cluster(1, **SMALL)
@@ -376,9 +402,10 @@ class PythonWorld(lab.TestCase):
         cluster.command("shell", "--", "sh", "-c",
                         "truncate -s $(($(stat -c %s /full/large) * 2 / 3)) /full/large")
         cluster.command("history", "keep", "then")
+        has_booted_copy = watch_for_copy(cluster)
         self.assertExit(cluster.try_command("get", "full", "--at", "then", "--to", "again"), FAILED,
                         "does not take")
-        self.assertFalse(has_booted_copy(cluster))
+        self.assertFalse(has_booted_copy())
         cluster.execute("import os; assert 'again' not in root; "
                         "assert not os.listdir('/usr/lib/eidolon/loose')")
 
@@ -393,6 +420,7 @@ class LinuxSystem(lab.TestCase):
         def shell(line):
             return cluster.command("shell", "--", "sh", "-c", line)
         first, = cluster.moments()  # there is one from the start
+        cluster.execute("pass")  # until its Python has run, the disks do not rule out objects
         shell("mkdir -p /srv/site/secret; cd /srv/site; echo hello >index; ln index again; "
               "ln -s index link; echo x >secret/key; chown -R 77:88 secret; chmod 700 secret; "
               "touch -d '2020-02-02 02:02' index; echo first >log; "
@@ -400,12 +428,13 @@ class LinuxSystem(lab.TestCase):
         then = shell(self.LOOK)
         cluster.command("history", "keep", "then")
         shell("umount /srv/site/mounted; rm -rf /srv/site/* /etc; echo new >/srv/new")
+        has_booted_copy = watch_for_copy(cluster)
         missing = cluster.try_command("get", "/srv/new", "--at", "then", "--to", "/srv/other")
         self.assertExit(missing, FAILED, "was not there")
         self.assertExit(cluster.try_command("get", "/proc/1", "--at", "then", "--to", "/srv/other"),
                         FAILED, "only a running world")
         cluster.command("get", "/srv/site", "--at", "then", "--to", "/srv/site")
-        self.assertFalse(has_booted_copy(cluster))
+        self.assertFalse(has_booted_copy())
         self.assertEqual(shell(self.LOOK), then)
         self.assertEqual(shell("ls /srv; ls -d /etc 2>/dev/null || true"), "new\nsite\n")
         cluster.command("rewind", first["number"], "--yes")
