@@ -70,6 +70,7 @@ $(call unit_test,tar_write,$(call in_command,client/tar_write base/file base/out
 $(call unit_test,stopped_rewind page_rescue, \
 	$(call in_command,$(addprefix disks/,disk_knowledge page_rescue page_view store_file)))
 $(call unit_test,page_rescue,,$(call wrap,log_open))
+$(call unit_test,system_marks,$(call in_command,rootfs/boot/system_marks base/tar_head))
 $(call unit_test,disk_cache,$(call in_command,state/disk_cache))
 $(call unit_test,selfcheck_judging,$(call in_command,install/check/measurements))
 $(call unit_test,page_view,$(call in_command,disks/page_view))

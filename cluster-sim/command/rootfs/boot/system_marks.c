@@ -10,13 +10,17 @@
 
 #include "cluster-sim/command/base/tar_head.h"
 
-/* What stands in a page in place of its bytes, with zeros behind it. */
+/* What stands in a page in place of its bytes, at MARK_OFFSET, with zeros around it. */
 struct mark {
     uint8_t key[16];
     uint64_t at, bytes; /* of the archive */
 };
 
 enum {
+    /* The world also has stale buffers of the archive, in which a mark may stand alone at the start
+     * of a page. None begins at an odd address, and the archive has no such gap before a mark. */
+    MARK_OFFSET = TAR_BLOCK_BYTES + 1,
+    MARK_END = MARK_OFFSET + sizeof(struct mark),
     MARKED_BYTES_MIN =
         2 * DISK_BLOCK_BYTES, /* smaller files come as they are: a map costs as much */
     MARKED_PAGES_MAX = 65536, /* pieces of a file that a world takes (tar_format.c) */
@@ -27,10 +31,10 @@ static uint64_t pages_of(uint64_t bytes)
     return (bytes + DISK_BLOCK_BYTES - 1) / DISK_BLOCK_BYTES;
 }
 
-/* The bytes of a file's page that has a mark, or would be shorter than one: those come as they are. */
-static uint64_t piece_bytes(uint64_t left)
+/* `left`: of the file, from this page on. A last page that is too short comes as it is. */
+static bool has_mark(uint64_t left)
 {
-    return left < sizeof(struct mark) ? left : sizeof(struct mark);
+    return left >= MARK_END;
 }
 
 static int pad(FILE *out)
@@ -86,8 +90,9 @@ static int write_marked(struct system_marks *marks, const struct tar_head *head,
     }
     fprintf(list, "%llu\n", (unsigned long long)pages);
     for (uint64_t from = 0; from < bytes; from += DISK_BLOCK_BYTES) {
-        uint64_t piece = piece_bytes(bytes - from);
-        fprintf(list, "%llu\n%llu\n", (unsigned long long)from, (unsigned long long)piece);
+        const uint64_t piece = has_mark(bytes - from) ? sizeof(struct mark) : bytes - from;
+        const uint64_t offset = from + (has_mark(bytes - from) ? MARK_OFFSET : 0);
+        fprintf(list, "%llu\n%llu\n", (unsigned long long)offset, (unsigned long long)piece);
         all += piece;
     }
     int error = pad(list);
@@ -106,7 +111,7 @@ static int write_marked(struct system_marks *marks, const struct tar_head *head,
         uint64_t left = bytes - from;
         mark.at = at + from;
         mark.bytes = left < DISK_BLOCK_BYTES ? left : DISK_BLOCK_BYTES;
-        if (left < sizeof mark) {
+        if (!has_mark(left)) {
             error = copy(marks->tar, mark.at, left, out);
         } else {
             error = fwrite(&mark, sizeof mark, 1, out) == 1 ? 0 : EIO;
@@ -170,14 +175,15 @@ int system_marks_write(struct system_marks *marks, int tar, const char *path)
 
 bool system_marks_fill(const struct system_marks *marks, uint8_t page[DISK_BLOCK_BYTES], int *error)
 {
+    static const uint8_t zeros[DISK_BLOCK_BYTES];
     struct mark mark;
-    memcpy(&mark, page, sizeof mark);
-    const uint8_t *rest = page + sizeof mark;
+    memcpy(&mark, page + MARK_OFFSET, sizeof mark);
     if (memcmp(mark.key, marks->key, sizeof mark.key) != 0 || mark.bytes > DISK_BLOCK_BYTES ||
-        *rest != 0 || memcmp(rest, rest + 1, DISK_BLOCK_BYTES - sizeof mark - 1) != 0) {
-        return false; /* in a stale buffer of the archive, other bytes follow the mark */
+        memcmp(page, zeros, MARK_OFFSET) != 0 ||
+        memcmp(page + MARK_END, zeros, DISK_BLOCK_BYTES - MARK_END) != 0) {
+        return false;
     }
-    memset(page, 0, sizeof mark);
+    memset(page + MARK_OFFSET, 0, sizeof mark);
     errno = 0;
     if (pread(marks->tar, page, mark.bytes, (off_t)mark.at) != (ssize_t)mark.bytes) {
         *error = errno != 0 ? errno : EIO;

@@ -12,7 +12,7 @@
 #include "include/disk_format.h"
 
 struct system_marks {
-    uint8_t key[16]; /* random: no page begins with it by chance */
+    uint8_t key[16]; /* random: no page has it by chance */
     uint64_t count;
     int tar; /* descriptor of the whole archive; borrowed */
 };
