@@ -78,7 +78,7 @@ def add_node(operator, directory):
     if len(nodes := operator.nodes()) > 3:
         operator.must("node", "remove", directory, *nodes[3:], "--yes")
     before = len(operator.nodes())
-    more = operator.new_hosts(2) if before == 1 else [*operator.new_hosts(1), "--spare"]
+    more = operator.new_hosts(3 - before) if before < 3 else [*operator.new_hosts(1), "--spare"]
     return Change(["node", "add", directory, *more], lambda: len(operator.nodes()) > before)
 
 

@@ -122,25 +122,33 @@ class Operator(lab.TestCase):
             self.assertEqual(writes - set(ledger), set(), f"the {name} lacks acknowledged writes")
             self.assertEqual(len(ledger), len(set(ledger)), f"the {name} has a write twice")
 
-    def write(self, directory, is_served=True):
-        """Unless `is_served`, the write may fail, and then may or may not take effect."""
+    def try_write(self, directory, timeout_s=lab.DEADLINE_S):
+        """False: it is not acknowledged, and may or may not take effect."""
         number = next(self.numbers)
-        result = self.attempt("exec", directory, "--timeout", lab.DEADLINE_S if is_served else 1,
-                              WRITE.format(number))
-        if is_served:
-            self.assertExit(result, OK)
+        result = self.attempt("exec", directory, "--timeout", timeout_s, WRITE.format(number))
         if result.returncode == OK:
             self.acknowledged |= set() if self.is_rewinding else {number}
             self.assert_holds(result.stdout, self.acknowledged)
             self.ledger = set(json.loads(result.stdout)[0])
+        return result.returncode == OK
 
     # Promise 2
+
+    def is_served(self, directory):
+        """A rewind that is under way may end one connection."""
+        return self.try_write(directory) or self.is_rewinding and self.try_write(directory)
+
+    def write(self, directory):
+        self.assertTrue(self.is_served(directory), "ok, but the world does not serve")
 
     def observe(self, directory):
         """What a monitor and a client do while a command is stopped or just dead."""
         state = self.status(directory)["state"]
         self.note(f"status {directory}: {state}")
-        self.write(directory, is_served=state == "ok")
+        if state != "ok":
+            self.try_write(directory, timeout_s=1)
+        elif not self.is_served(directory):  # the last change may have taken effect only now
+            self.assertNotEqual(self.status(directory)["state"], "ok", "the world does not serve")
 
     def shape(self):
         """What a command that has not taken effect must leave as it was."""
@@ -195,7 +203,7 @@ class Operator(lab.TestCase):
         """The commands that `status` prints, if their conditions hold."""
         nodes = self.status(directory)["nodes"]
         dead = {str(node["id"]) for node in nodes if node["host"] in self.dead_hosts}
-        lost = dead | {str(node["id"]) for node in nodes if node["disk"] == "blank"}
+        lost = dead | {str(node["id"]) for node in nodes if node["state"] == "joining"}
         for line in ADVICE.findall(self.run_quietly("status", directory).stdout):
             words = shlex.split(line)
             if words[:2] == ["node", "replace"] and words[-1] == "HOST":
@@ -205,7 +213,7 @@ class Operator(lab.TestCase):
                 if 2 * len(lost) >= len(nodes):
                     yield [*words, "--yes"]
             elif not NOT_FOLLOWED.search(line) and not self.dead_hosts & set(words):
-                yield words
+                yield [*words, "--yes"] if words[:2] == ["node", "remove"] else words
 
     def settle(self, directory=None):
         """Follows the advice until the cluster is `ok`, and then checks what that promises."""

@@ -24,7 +24,8 @@ NO_CHANGE = re.compile("|".join([
     r"unlink .*\.sock", "request (ping|info)",
     *(rf"request node \d {line}" for line in (
         "status", "moments", "(roster get|roster put|ping|arp) .*",
-        "agent (status|settings|roster|operation)", "agent (has-|check-|log|events|disk).*"))]))
+        "agent (status|settings.*|roster|operation( renew)?)",
+        "agent (has-|check-|log|events|disk).*"))]))
 
 
 class SteppedCommand:

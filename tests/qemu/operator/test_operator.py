@@ -105,6 +105,7 @@ class Trials:
 class LocalSample(Trials, Operator):
     def setUp(self):
         super().setUp()
+        random.seed(1)
         self.begin(1)
 
     def test_cold_reboot_stopped_and_killed_with_an_empty_world(self):
@@ -112,14 +113,12 @@ class LocalSample(Trials, Operator):
         self.assertTrue(self.kill_at("world reboot --cold", "reset"))
         self.assert_backups_restore()
 
-    @release
     def test_resize_beside_a_backup_and_killed(self):
         self.assertTrue(self.stop_backup_at("resize", 1))
         self.assertTrue(self.kill_at("resize", "rename cluster"))
         self.assertTrue(self.kill_at("resize", "boot.conf"))
         self.assert_backups_restore()
 
-    @release
     def test_changes_of_the_roster_killed(self):
         self.assertTrue(self.kill_at("node replace", "fork"))
         self.assertTrue(self.kill_at("keys rotate --nodes", "leave", self.fail_power))
@@ -131,9 +130,9 @@ class LocalSample(Trials, Operator):
 class HostsSample(Trials, HostsOperator):
     def setUp(self):
         super().setUp()
+        random.seed(1)
         self.begin(3)
 
-    @release
     def test_rolling_restart_killed_and_a_host_lost(self):
         self.assertTrue(self.kill_at("vlan", "agent leave"))
         self.lose_hosts([1])
