@@ -380,7 +380,10 @@ void status_advise(const struct cluster *cluster, const struct cluster_status *s
         return;
     }
     if (status->state == CLUSTER_STOPPED) {
-        advise_stopped(cluster, status, to);
+        /* That command starts it too, and `start` may look for the world at the wrong address. */
+        if (strstr(status->operation.unfinished[OPERATION_SETTINGS], "--world-address") == NULL) {
+            advise_stopped(cluster, status, to);
+        }
         return;
     }
     say_state(cluster, status, to);

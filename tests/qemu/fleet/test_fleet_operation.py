@@ -151,6 +151,21 @@ class TwoDirectories(host_site.Site):
         self.done("network", "set", "plant", "--world-address", address)
         self.assertIn(address, self.shell("copy", "ip address"))
 
+    def test_replacement_that_its_directory_has_abandoned_ends_in_the_other_one(self):
+        self.deploy("abc")
+        self.power_off(self.hosts[2])
+        new = self.add_host("d").address
+        process = self.spawn("node", "replace", "plant", 3, new)
+        seen = ""
+        while "is installed" not in seen:
+            seen += process.stdout.readline() or self.fail(seen)
+        process.kill()
+        process.wait()
+        lab.wait_until(lambda: all(node["voter"] for node in self.status("copy")["nodes"]),
+                       "the new node votes", lab.START_S)
+        self.assertExit(self.eidolon("node", "replace", "copy", 3, new), FAILED, "already")
+        self.wait_state("copy")
+
     def test_drained_host_is_known_to_the_other_one(self):
         self.deploy("abc")
         self.done("host", "drain", self.hosts[2].address)

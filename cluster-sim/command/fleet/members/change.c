@@ -461,6 +461,20 @@ static enum outcome confirm_unchanged(struct change *change)
     return OUTCOME_OK;
 }
 
+/* A replacement that began in another directory has no plan here. If its node has taken over the
+ * number, a repetition is refused, but nothing is left to do. */
+static bool is_on_new_host(const struct change *change)
+{
+    const struct plan_request *request = change->request;
+    if (request->verb != PLAN_REPLACE || request->word_count != 2 ||
+        change->journal.plan.step_count != 0) {
+        return false;
+    }
+    const unsigned node = member_plan_find(change->facts.members, request->words[1]);
+    return node == member_plan_find(change->facts.members, request->words[0]) &&
+           node_set_has(change->facts.ready, node);
+}
+
 static enum outcome run_change(struct change *change)
 {
     /* New hosts get DIR's settings, which can only be refreshed before the claim. */
@@ -475,7 +489,7 @@ static enum outcome run_change(struct change *change)
         return operation_drop(change->cluster, verb_of(change), options_of(change));
     }
     outcome = outcome == OUTCOME_OK ? run_plan(change) : outcome;
-    if (outcome == OUTCOME_NOT_FOUND) {
+    if (outcome == OUTCOME_NOT_FOUND || is_on_new_host(change)) {
         TRY(operation_drop(change->cluster, verb_of(change), options_of(change)));
     }
     if (outcome != OUTCOME_OK) {
