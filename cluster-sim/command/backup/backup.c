@@ -51,11 +51,13 @@ struct target {
     char path[PATH_MAX];             /* absolute */
     char partial[PATH_MAX];          /* until it is whole */
     uint64_t point;                  /* 0: the present */
+    struct unfinished unfinished;    /* why that could not be saved */
     int descriptor;
     bool is_stream; /* standard output, which cannot be written twice */
     uint64_t file_bytes;
     uint32_t lost_pages;
     bool may_be_behind;
+    bool is_substitute; /* a restore point in place of the present */
     bool was_passed_over[COMMAND_NODES_MAX + 1];
     char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX];
 };
@@ -159,29 +161,54 @@ static enum status write_changes(struct target *target, struct world_source *sou
 static enum status read_source(void *context, struct world_source *source, bool *failed)
 {
     struct target *target = context;
-    const enum status status = unfinished_check_source(target->cluster, source, target->point);
-    if (status != STATUS_OK) {
-        *failed = status == STATUS_REFUSED;
-        return status;
+    const enum status status = unfinished_find(source, target->point, &target->unfinished);
+    *failed = target->unfinished.point != 0;
+    if (*failed || status != STATUS_OK) {
+        return *failed ? STATUS_REFUSED : status;
     }
     return target->incremental != NULL ? write_changes(target, source, failed)
                                        : write_world(target, source, failed);
 }
 
-/* The command may have waited long, for a passphrase or for the repository. */
-static enum outcome take_world(struct cluster *cluster, uint64_t point, struct target *target)
+/* Reports no failure that sets target->unfinished. */
+static enum outcome take_point(struct cluster *cluster, uint64_t point, struct target *target)
 {
     const struct world_taker taker = {
         .what = "backup", .point = point, .read = read_source, .context = target};
-    target->cluster = cluster;
     target->point = point;
+    target->unfinished = point == 0 && node_identity_here() == 0 ? unfinished_ask_leader(cluster)
+                                                                 : (struct unfinished){.point = 0};
+    return target->unfinished.point == 0 ? world_take(cluster, &taker) : OUTCOME_FAILED;
+}
+
+/* If the present lacks data, *point becomes the restore point that has them. */
+static enum outcome take_world(struct cluster *cluster, struct restore_point *point,
+                               struct target *target)
+{
+    char number[16];
+    target->cluster = cluster;
+    /* The command may have waited long, for a passphrase or for the repository. */
     if (!cluster_reload(cluster)) {
         return outcome_fail(OUTCOME_FAILED,
                             "backup failed: %s/cluster is gone or damaged; look at: %s status %s",
                             cluster->shown, command_name(), cluster->shown);
     }
-    TRY(point == 0 && node_identity_here() == 0 ? unfinished_check_cluster(cluster) : OUTCOME_OK);
-    return world_take(cluster, &taker);
+    enum outcome outcome = take_point(cluster, point->number, target);
+    if (target->unfinished.point != 0 && point->number == 0) {
+        progress("%s is unfinished, so the world lacks data; saving restore point %u instead",
+                 target->unfinished.what, target->unfinished.point);
+        target->is_substitute = true;
+        (void)snprintf(number, sizeof number, "%u", target->unfinished.point);
+        TRY(history_find(cluster, "backup", number, point));
+        outcome = take_point(cluster, point->number, target);
+    }
+    if (target->unfinished.point != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "backup refused: %s is unfinished in that restore point, so it lacks "
+                            "data; to back up the world before it, use --at %u",
+                            target->unfinished.what, target->unfinished.point);
+    }
+    return outcome;
 }
 
 /* --- The file --- */
@@ -341,7 +368,7 @@ static void report(const struct cluster *cluster, const struct request *request)
     }
 }
 
-/* DEGRADED: it is written, but lacks data that no disk has. */
+/* DEGRADED: it is written, but may lack data. */
 static enum outcome conclude(struct cluster *cluster, const struct request *request)
 {
     enum outcome outcome = OUTCOME_OK;
@@ -354,6 +381,12 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
                                "backups",
                                node_identity_here() != 0 ? "only this host's disk was read"
                                                          : "most disks are lost or damaged");
+    }
+    if (target.is_substitute) {
+        outcome = outcome_fail(OUTCOME_DEGRADED,
+                               "the backup lacks whatever was written since that restore point; "
+                               "how to finish the operation: %s status %s",
+                               command_name(), cluster->shown);
     }
     if (target.lost_pages > 0) {
         outcome = outcome_fail(OUTCOME_DEGRADED,
@@ -370,13 +403,13 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
 }
 
 /* Atomically write the file, which must not exist; `-` is standard output. */
-static enum outcome back_up_to_file(struct cluster *cluster, const struct request *request)
+static enum outcome back_up_to_file(struct cluster *cluster, struct request *request)
 {
     const char *file = request->file;
     TRY(strcmp(file, "-") == 0 ? begin_stream() : begin_file(cluster, file));
     enum outcome outcome = backup_get_passphrase(request->passphrase_file, true, target.passphrase);
     if (outcome == OUTCOME_OK) {
-        outcome = take_world(cluster, request->point.number, &target);
+        outcome = take_world(cluster, &request->point, &target);
     }
     if (outcome == OUTCOME_OK) {
         outcome = target.is_stream ? end_stream() : end_file();
@@ -391,14 +424,14 @@ static enum outcome back_up_to_file(struct cluster *cluster, const struct reques
     return outcome;
 }
 
-static enum outcome back_up_to_repository(struct cluster *cluster, const struct request *request)
+static enum outcome back_up_to_repository(struct cluster *cluster, struct request *request)
 {
     static struct incremental backup;
     target.incremental = &backup;
     enum outcome outcome =
         incremental_open(&backup, cluster, request->file, request->passphrase_file,
                          request->reads_all, request->may_create);
-    outcome = outcome == OUTCOME_OK ? take_world(cluster, request->point.number, &target) : outcome;
+    outcome = outcome == OUTCOME_OK ? take_world(cluster, &request->point, &target) : outcome;
     outcome = outcome == OUTCOME_OK ? incremental_finish(&backup, request->point.time_ms) : outcome;
     if (outcome == OUTCOME_OK) {
         outcome = conclude(cluster, request);
@@ -446,9 +479,9 @@ const struct command cmd_backup = {
     .form = "DIR FILE [OPTIONS]",
     .summary = "write the world and the cluster's keys to an encrypted file",
     .details = "The cluster keeps running. The backup cannot be opened without its passphrase. A "
-               "FILE of - is standard output. Exits with 3 if the backup lacks something that no "
-               "disk has, or if the repository has damaged files. An interrupted incremental "
-               "backup resumes when it is run again. " HELP_RESTORE_POINT,
+               "FILE of - is standard output. Exits with 3 if the backup may lack something, or if "
+               "the repository has damaged files. An interrupted incremental backup resumes when "
+               "it is run again. " HELP_RESTORE_POINT,
     .options = {&at_option, &incremental_option, &new_repository_option, &read_all_option,
                 &passphrase_file_option, &output_option},
     .example = "backup demo monday.save",

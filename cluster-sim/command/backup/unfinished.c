@@ -4,20 +4,11 @@
 
 #include "cluster-sim/command/nodes/status/status.h"
 
-static enum outcome refuse(const struct cluster *cluster, const char *what, unsigned point)
-{
-    return outcome_fail(OUTCOME_FAILED,
-                        "backup refused: %s is unfinished, so the world lacks data; to back up the "
-                        "world before it, use --at %u; how to finish it: %s status %s",
-                        what, point, command_name(), cluster->shown);
-}
-
-enum outcome unfinished_check_cluster(const struct cluster *cluster)
+struct unfinished unfinished_ask_leader(const struct cluster *cluster)
 {
     static struct cluster_status status;
     status_collect(cluster, &status);
-    const unsigned point = status.nodes[status.leader].past.cold_point;
-    return point != 0 ? refuse(cluster, "a cold reboot", point) : OUTCOME_OK;
+    return (struct unfinished){"a cold reboot", status.nodes[status.leader].past.cold_point};
 }
 
 enum status unfinished_find(struct world_source *source, uint64_t point, struct unfinished *found)
@@ -41,18 +32,6 @@ enum status unfinished_find(struct world_source *source, uint64_t point, struct 
             *found = (struct unfinished){"`object upgrade`", before};
             break;
         }
-    }
-    return status;
-}
-
-enum status unfinished_check_source(const struct cluster *cluster, struct world_source *source,
-                                    uint64_t point)
-{
-    struct unfinished found;
-    const enum status status = unfinished_find(source, point, &found);
-    if (found.point != 0) {
-        (void)refuse(cluster, found.what, found.point);
-        return STATUS_REFUSED;
     }
     return status;
 }

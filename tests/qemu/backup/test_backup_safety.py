@@ -213,7 +213,7 @@ class EarlierRelease(Safety):
                        check=True, capture_output=True)
         self.report(cluster.directory, "second", "--incremental")
 
-    def test_unfinished_cold_reboot_on_nodes_of_0_14_1_is_shown_and_not_backed_up(self):
+    def test_unfinished_cold_reboot_on_nodes_of_0_14_1_is_known_to_status_and_backup(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=compat.RELEASE_0_14_1)
         cluster.old.execute("root.day = 1")  # objects make the reboot long
@@ -225,4 +225,4 @@ class EarlierRelease(Safety):
         self.assertEqual(status.returncode, DEGRADED)
         self.assertIn("cold reboot is unfinished: only restore point", status.stdout)
         self.assertIn(" degraded ", eidolon("list", environment=cluster.environment).stdout)
-        self.assertExit(self.backup(cluster.directory, "single"), FAILED, "cold reboot")
+        self.assertExit(self.backup(cluster.directory, "single"), DEGRADED, "saving restore point")

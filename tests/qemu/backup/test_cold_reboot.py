@@ -199,25 +199,23 @@ class Interrupted(VaultCase):
             process.kill()
         self.assertIn(words, said)
 
-    def assert_backup_is_refused(self, cluster):
-        """Returns the restore point that it names."""
+    def assert_old_world_is_saved(self, cluster):
+        """Returns its restore point."""
         result = self.backup(cluster.directory, "vault", "--incremental")
-        self.assertExit(result, FAILED, "cold reboot is unfinished")
-        self.assertEqual(list(self.vault.glob("backups/*.unfinished")), [])
-        return re.search(r"--at (\d+)", result.stderr)[1]
+        self.assertExit(result, DEGRADED, "cold reboot is unfinished", "lacks whatever was written")
+        return re.search(r"saving restore point (\d+)", result.stderr)[1]
 
     def assert_unfinished(self, cluster):
         status = cluster.status()
         self.assertEqual(status["state"], "degraded")
         self.assertIn("cold-reboot", [each["kind"] for each in status["conditions"]])
-        return self.assert_backup_is_refused(cluster)
+        return self.assert_old_world_is_saved(cluster)
 
-    def test_status_and_backup_wait_until_files_and_objects_are_back(self):
+    def test_status_and_backup_know_where_files_and_objects_are(self):
         cluster = self.cluster(nodes=1, system="small")
         cluster.execute("root.things = [1, 2]")
         self.kill_at(cluster, "into a fresh Linux layer")
         point = self.assert_unfinished(cluster)
-        self.add(cluster, "--at", point)
         self.assertEqual(self.restored("vault").execute("print(root.things)"), "[1, 2]\n")
         given_up = cluster.try_command("rewind", point, "--yes")
         self.assertExit(given_up, OK)
@@ -230,7 +228,7 @@ class Interrupted(VaultCase):
         self.kill_at(cluster, "reading restore point")
         self.assert_unfinished(cluster)
         cluster.kill_all()
-        self.assert_backup_is_refused(cluster)
+        self.assert_old_world_is_saved(cluster)
         cluster.start()
         self.assertExit(reboot(cluster), OK)
         self.add(cluster)

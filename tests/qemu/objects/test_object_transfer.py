@@ -169,8 +169,9 @@ class Upgrade(Case):
             self.assertIn("being upgraded", refused.stdout + refused.stderr)
         self.assertExit(cluster.try_command("world", "acknowledge"), FAILED, "object upgrade")
         cluster.stop()
-        self.assertExit(cluster.try_command("backup", "-", "--passphrase-file", __file__), FAILED,
-                        "`object upgrade` is unfinished")
+        saved = f"{self.folder()}/before.save"
+        self.assertExit(cluster.try_command("backup", saved, "--passphrase-file", __file__),
+                        DEGRADED, "`object upgrade` is unfinished", "saving restore point")
         cluster.start()
         undo = cluster.command("object", "upgrade").split()[-1]
         last = int(counter.output().rpartition("count ")[2].split()[0])
