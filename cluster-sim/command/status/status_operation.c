@@ -7,13 +7,12 @@
 #include "cluster-sim/command/nodes/operation.h"
 
 static const char *const ways_back[OPERATION_KINDS] = {
-    [OPERATION_MEMBERS] = "or, without the directory in which it began, remove what is left over: "
-                          "eidolon node remove DIR NODE\n",
+    [OPERATION_MEMBERS] = "or remove what is left over: eidolon node remove DIR NODE\n",
     [OPERATION_SETTINGS] = "to undo it, give that command the earlier values\n",
     [OPERATION_SIZES] = "a world and its disks cannot shrink again\n",
     [OPERATION_NODE] = "to undo it, give that command the earlier values\n",
-    [OPERATION_UPGRADE] = "or go back, in the directory in which it began: eidolon upgrade DIR "
-                          "--to DIR/kernel.before\n",
+    [OPERATION_UPGRADE] =
+        "or go back, where it began: eidolon upgrade DIR --to DIR/kernel.before\n",
 };
 
 void status_operation_derive(const struct cluster *cluster, struct cluster_status *status)

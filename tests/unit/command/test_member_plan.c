@@ -172,6 +172,19 @@ static void test_replace_adds_first_where_it_can(void **state)
     expect_refusal("VVV", PLAN_REPLACE, "4x", OUTCOME_NOT_FOUND, "no node 4");
 }
 
+static void test_replace_goes_on_without_its_plan(void **state)
+{
+    (void)state;
+    expect("VVVS", PLAN_REPLACE, "3d", "VVLV- VV-V-");
+    expect("VVLV", PLAN_REPLACE, "3d", "VVLV- VV-V-");
+    expect("VVVSS", PLAN_REPLACE, "4e", "VVVLS VVV-S");
+    expect_refusal("VVVs", PLAN_REPLACE, "3d", OUTCOME_FAILED, "has node 4");
+    given("VvVS");
+    facts.voting = node_set_of(1) | node_set_of(3) | node_set_of(4);
+    assert_int_equal(request(PLAN_REPLACE, "3d"), OUTCOME_FAILED);
+    assert_int_equal(request(PLAN_REPLACE, "2d"), OUTCOME_OK);
+}
+
 static void test_successor_inherits_settings_but_never_an_earlier_key(void **state)
 {
     (void)state;
@@ -242,6 +255,7 @@ int main(void)
         cmocka_unit_test(test_later_roster_of_a_revoked_administrator_is_not_chosen),
         cmocka_unit_test(test_only_a_loss_of_votes_or_copies_needs_consent),
         cmocka_unit_test(test_replace_adds_first_where_it_can),
+        cmocka_unit_test(test_replace_goes_on_without_its_plan),
         cmocka_unit_test(test_successor_inherits_settings_but_never_an_earlier_key),
         cmocka_unit_test(test_plan_is_found_again_after_each_step_unless_overtaken),
         cmocka_unit_test(test_every_removal_leaves_an_odd_and_healthy_quorum),

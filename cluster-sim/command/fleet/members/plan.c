@@ -312,6 +312,21 @@ static enum outcome replace_node(struct planner *planner, unsigned old, const ch
     return OUTCOME_OK;
 }
 
+/* Is `there` a healthy spare that is free to succeed `old`, or has it done so? That is how a
+ * replacement goes on in a directory that lacks its plan. */
+static bool can_succeed(const struct planner *planner, unsigned there, unsigned old)
+{
+    const struct plan_facts *facts = planner->facts;
+    if (old == 0 || there == old || !node_set_has(facts->ready, there)) {
+        return false;
+    }
+    if (planner->roles[old - 1] == ROSTER_LEAVING) {
+        return planner->roles[there - 1] != ROSTER_LEAVING;
+    }
+    return planner->roles[there - 1] == ROSTER_SPARE &&
+           !(node_set_has(facts->voting, there) && node_set_has(facts->voting, old));
+}
+
 static enum outcome plan_replace(struct planner *planner)
 {
     const struct plan_facts *facts = planner->facts;
@@ -319,6 +334,13 @@ static enum outcome plan_replace(struct planner *planner)
     const char *host = request->word_count > 1 ? request->words[1] : NULL;
     const unsigned old = member_plan_find(facts->members, request->words[0]);
     const unsigned there = host != NULL ? find_host(facts->members, host) : 0;
+    if (can_succeed(planner, there, old)) {
+        if (planner->roles[old - 1] == ROSTER_VOTER) {
+            planner->roles[there - 1] = ROSTER_VOTER;
+        }
+        depart(planner, node_set_of(old));
+        return OUTCOME_OK;
+    }
     if (old != 0 && planner->roles[old - 1] == ROSTER_LEAVING) {
         return refuse_leaving(planner, old);
     }
@@ -336,9 +358,9 @@ static enum outcome plan_replace(struct planner *planner)
     }
     if (there != 0 && there != old) {
         return refuse(planner, OUTCOME_FAILED,
-                      "%s has node %u already; name another host, or use `node remove`, after "
-                      "which a spare votes in place of node %u",
-                      host, there, old);
+                      "%s has node %u already, which is no free and healthy spare; name another "
+                      "host, or remove that node first",
+                      host, there);
     }
     return replace_node(planner, old, host != NULL ? host : facts->members[old - 1].host);
 }

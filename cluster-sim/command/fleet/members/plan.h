@@ -5,6 +5,7 @@
  *   remove            the nodes leave       they are gone
  *   replace           a new spare           it succeeds the node, which     that is gone
  *                                           leaves
+ *   replace by spare  it succeeds the node  that is gone
  *   replace in place  a new key and MAC
  *
  * Arrays of members begin with node 1. */

@@ -270,8 +270,8 @@ static const char *find_obstacle(const struct cluster *cluster, const struct clu
         }
     }
     if (leader->roster.generation > cluster->generation) {
-        return "the directory could not get the leader's later roster; try again, or use the copy "
-               "in which the last change was made";
+        return "the directory could not get the leader's later roster; after a `recover` in "
+               "another copy of it, use that one; otherwise try again";
     }
     return leader->is_finalized || may_finalize
                ? NULL
