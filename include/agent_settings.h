@@ -37,7 +37,8 @@ struct agent_settings {
     uint32_t election_timeout_ms;
     uint16_t timers_fixed;
     struct time_server time_server;
-    uint8_t reserved[80];
+    uint8_t accel; /* 1 + the host's enum accel; 0 on bare metal. Only a bundle changes it */
+    uint8_t reserved[79];
 };
 
 /* The seeds that an agent has stored, the latest first; the rest is zeros. Each administrator may

@@ -262,7 +262,7 @@ static enum status check_change(struct agent_change *change, const struct agent_
     }
     if (memcmp(wanted, now, offsetof(struct agent_settings, memory_mib)) != 0 ||
         !member_timers_are_valid(wanted->heartbeat_ms, wanted->election_timeout_ms) ||
-        !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
+        wanted->accel != now->accel || !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
         (changes_shared && !is_valid_network(wanted, &now->network))) {
         *why = "the node cannot have these settings";
         return STATUS_REFUSED;

@@ -213,6 +213,7 @@ static struct agent_settings settings_of(const struct agent *agent)
     settings.disk_mib = agent->cluster.disk_mib;
     settings.memory_mib = cluster_node_memory_mib(&agent->cluster, agent->node);
     settings.cores_limit = agent->cluster.member[agent->node - 1].cores;
+    settings.accel = (uint8_t)(1 + agent->cluster.accel);
     settings.host_cores = (uint16_t)cores_of_this_machine();
     settings.needs_restart = agent->process >= 0 && access(NODE_DIRECTORY_CHANGED, F_OK) == 0;
     return settings;

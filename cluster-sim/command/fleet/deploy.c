@@ -14,6 +14,8 @@
 #include "cluster-sim/command/nodes/agents/port.h"
 #include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/nodes/node_settings.h"
+#include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
 
@@ -162,6 +164,18 @@ static enum outcome settle_port(struct cluster *cluster, const struct arguments 
     return agent_port_settle(cluster, nodes);
 }
 
+/* An edit of `accel` is a change of settings: one at a time, and older bundles are refused. */
+static enum outcome revise_accel(struct cluster *cluster, node_set nodes)
+{
+    struct settings_survey survey;
+    node_settings_survey(cluster, nodes & node_settings_reachable(cluster, &status), &survey);
+    if ((survey.accels & ~(1u << cluster->accel)) == 0) {
+        return OUTCOME_OK;
+    }
+    TRY(operation_claim_repair(cluster, "deploy"));
+    return settings_change_revise(cluster, "deploy", "");
+}
+
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 static enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -178,6 +192,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     }
     if (known != 0 && !options.force) {
         TRY(agents_require_current(cluster, &status, "deploy", true));
+        TRY(revise_accel(cluster, nodes));
     }
     TRY(revoke_hosts(cluster, nodes & known));
     TRY(settle_port(cluster, arguments));
@@ -188,6 +203,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     if (worst != OUTCOME_OK) {
         return worst;
     }
+    TRY(node_settings_note_accel(cluster));
     progress("the nodes are installed; check them: %s status %s", command_name(), cluster->shown);
     return OUTCOME_OK;
 }

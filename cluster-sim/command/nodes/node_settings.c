@@ -204,6 +204,9 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
         oldest < newest || (newest != 0 && member_needs_restart(&here, &survey->newest));
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
+        if (own->accel != 0 && own->accel - 1 <= ACCEL_AUTO) {
+            survey->accels |= 1u << (own->accel - 1);
+        }
         if (own->network.revision < newest || (newest != 0 && own->needs_restart)) {
             survey->lagging |= node_set_of(node);
         }
@@ -360,6 +363,32 @@ enum outcome node_settings_keep_sizes(struct cluster *cluster, const struct clus
     return OUTCOME_OK;
 }
 
+enum outcome node_settings_note_accel(const struct cluster *cluster)
+{
+    const char *name = accel_name(cluster->accel);
+    const int error = file_write(HOSTS_ACCEL_FILE, name, strlen(name));
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, HOSTS_ACCEL_FILE, error);
+}
+
+static bool is_accel_noted(const struct cluster *cluster)
+{
+    char name[16];
+    return file_read(HOSTS_ACCEL_FILE, name, sizeof name, NULL) == 0 &&
+           strcmp(name, accel_name(cluster->accel)) == 0;
+}
+
+/* DIR/cluster comes first: if the note is then missing, both agree with the hosts. */
+static enum outcome keep_accel(struct cluster *cluster, unsigned accel)
+{
+    if (accel != cluster->accel) {
+        cluster->accel = accel;
+        const int error = cluster_write(cluster, "cluster");
+        TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
+        progress("%s now has `accel %s`, as its hosts have", cluster->shown, accel_name(accel));
+    }
+    return node_settings_note_accel(cluster);
+}
+
 void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status,
                            bool is_thorough)
 {
@@ -375,7 +404,12 @@ void node_settings_refresh(struct cluster *cluster, const struct cluster_status 
                  node_set_next(survey.lagging, 0), command_name(), cluster->shown);
     }
     const bool has_new_sizes = find_new_sizes(cluster, &survey, is_thorough, &sizes);
-    if (!has_new_sizes && !survey.directory_lags) {
+    /* An edit is neither noted nor the hosts', and waits for `deploy`. */
+    const unsigned accel = survey.accels != 0 ? (unsigned)__builtin_ctz(survey.accels) : 0;
+    const bool has_new_accel = survey.accels == 1u << accel &&
+                               node_set_is_majority(survey.answered, cluster->members) &&
+                               is_accel_noted(cluster) != (accel == cluster->accel);
+    if (!has_new_sizes && !has_new_accel && !survey.directory_lags) {
         return;
     }
     /* An operation updates the directory itself. */
@@ -385,6 +419,9 @@ void node_settings_refresh(struct cluster *cluster, const struct cluster_status 
     }
     if (flock(lock, LOCK_EX | LOCK_NB) == 0 && cluster_read(&latest, ".") &&
         latest.generation == cluster->generation) {
+        if (has_new_accel && keep_accel(cluster, accel) == OUTCOME_OK) {
+            sizes.accel = accel;
+        }
         if (has_new_sizes && node_settings_keep_sizes(cluster, &sizes) == OUTCOME_OK) {
             progress("%s had other sizes than its nodes, and now has theirs; only `resize` changes "
                      "them",

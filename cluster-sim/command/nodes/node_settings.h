@@ -22,6 +22,7 @@ struct settings_survey {
     struct agent_settings of[COMMAND_NODES_MAX + 1];
     struct agent_settings newest; /* by the revision, including the directory's */
     node_set lagging;             /* with a lower revision, or not yet restarted */
+    unsigned accels;              /* a bit for each enum accel that a host reports */
     bool directory_lags;          /* a boot.conf here has a lower revision, or other values */
 };
 
@@ -41,6 +42,10 @@ MUST_CHECK enum outcome node_settings_keep(struct cluster *cluster,
 /* The same for the sizes of a cluster on hosts, which all nodes have. */
 MUST_CHECK enum outcome node_settings_keep_sizes(struct cluster *cluster,
                                                  const struct cluster *sizes);
+
+/* Record that the hosts have the cluster's `accel`. A refresh changes only a line that still has
+ * this value, so it undoes no edit. */
+MUST_CHECK enum outcome node_settings_note_accel(const struct cluster *cluster);
 
 /* Refuse to start `nodes` if one has missed a change of the world's address. */
 MUST_CHECK enum outcome node_settings_require_address(const struct cluster *cluster,

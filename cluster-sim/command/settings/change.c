@@ -156,13 +156,10 @@ enum outcome settings_change_store(struct cluster *cluster, struct settings_chan
     return store(cluster, change);
 }
 
-enum outcome settings_change_note_sizes(struct cluster *cluster, const char *options)
+enum outcome settings_change_revise(struct cluster *cluster, const char *verb, const char *options)
 {
-    static struct settings_change change = {.verb = "resize"};
-    if (!placement_of(cluster)->has_agents) {
-        return OUTCOME_OK;
-    }
-    TRY(node_settings_keep_sizes(cluster, cluster)); /* it may have begun in another directory */
+    static struct settings_change change;
+    change.verb = verb;
     text_copy(change.options, sizeof change.options, options);
     status_collect(cluster, &change.status);
     TRY(settings_change_read(cluster, &change));

@@ -36,8 +36,10 @@ MUST_CHECK enum outcome settings_change_store(struct cluster *cluster,
 MUST_CHECK enum outcome settings_change_restart(struct cluster *cluster,
                                                 struct settings_change *change);
 
-/* All nodes have other sizes now: raise the revision. `options` are those of the `resize`. */
-MUST_CHECK enum outcome settings_change_note_sizes(struct cluster *cluster, const char *options);
+/* Raise the revision of a cluster on hosts, for sizes or an `accel` that the operation `verb` sends
+ * by itself. `options`: as for operation_step. */
+MUST_CHECK enum outcome settings_change_revise(struct cluster *cluster, const char *verb,
+                                               const char *options);
 
 /* Has a node missed a change that needs its restart? */
 bool settings_change_is_pending(const struct settings_change *change);

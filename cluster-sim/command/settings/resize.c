@@ -288,6 +288,16 @@ static enum outcome grow_world(const struct cluster *cluster)
                         cluster->shown);
 }
 
+/* All nodes have the sizes now. The resize may have begun in another directory. */
+static enum outcome publish_sizes(struct cluster *cluster, const char *options)
+{
+    if (!placement_of(cluster)->has_agents) {
+        return OUTCOME_OK;
+    }
+    TRY(node_settings_keep_sizes(cluster, cluster));
+    return settings_change_revise(cluster, "resize", options);
+}
+
 static enum outcome resize(struct cluster *cluster, const char *options)
 {
     struct rolling rolling = {.cluster = cluster,
@@ -306,7 +316,7 @@ static enum outcome resize(struct cluster *cluster, const char *options)
                             options);
     }
     TRY(outcome);
-    TRY(settings_change_note_sizes(cluster, options));
+    TRY(publish_sizes(cluster, options));
     advise_media(cluster);
     if (is_unresponsive) {
         printf("the nodes have these sizes; the world does not answer, and gets them by: %s world "
@@ -380,7 +390,7 @@ static enum outcome change_memory(struct cluster *cluster, const char *options, 
     if (was_unfinished) {
         return OUTCOME_OK;
     }
-    TRY(settings_change_note_sizes(cluster, options));
+    TRY(publish_sizes(cluster, options));
     return operation_done(cluster, "resize");
 }
 

@@ -136,6 +136,8 @@ static const char *const cluster_files[] = {
     "isolated",
     FIXED_PORT_FILE,
     (FIXED_PORT_FILE ".new"),
+    HOSTS_ACCEL_FILE,
+    (HOSTS_ACCEL_FILE ".new"),
     "moment-copy.lock",
     "renewal.lock",
     "renewal.log",

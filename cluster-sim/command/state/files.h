@@ -19,6 +19,7 @@
 #define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
+#define HOSTS_ACCEL_FILE "hosts-accel"     /* nodes/node_settings.h */
 #define CHANGED_FILE "changed"             /* in nodeN: it runs with older settings */
 #define DRAINED_FILE "drained"             /* in nodeN: rolling_is_drained */
 #define ROSTER_FILE "roster"

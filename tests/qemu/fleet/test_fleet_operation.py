@@ -151,9 +151,29 @@ class TwoDirectories(host_site.Site):
         self.done("network", "set", "plant", "--world-address", address)
         self.assertIn(address, self.shell("copy", "ip address"))
 
-    def test_replacement_that_its_directory_has_abandoned_ends_in_the_other_one(self):
-        self.deploy("abc")
-        self.power_off(self.hosts[2])
+    def test_edit_of_accel_reaches_the_hosts_and_the_other_one(self):
+        def edit(directory, accel):
+            file = self.place / directory / "cluster"
+            file.write_text(re.sub(r"accel \w+\n", "", file.read_text()) + f"accel {accel}\n")
+
+        def is_emulated():
+            return "accel" not in self.on_hosts("cluster")[0].read_text()
+
+        self.deploy("a")
+        self.assertFalse(is_emulated())
+        edit("plant", "tcg")
+        self.status("plant")
+        self.done("deploy", "plant")
+        self.assertTrue(is_emulated())
+        self.assertExit(self.eidolon("deploy", "copy"), OK, "now has `accel tcg`")
+        self.assertTrue(is_emulated())
+        edit("plant", "auto")
+        self.done("network", "set", "copy", "--mtu", 1400)
+        self.done("deploy", "plant")
+        self.assertFalse(is_emulated())
+
+    def abandon_replacement(self):
+        """Kills it once the new node is installed. Returns that node's host."""
         new = self.add_host("d").address
         process = self.spawn("node", "replace", "plant", 3, new)
         seen = ""
@@ -161,10 +181,31 @@ class TwoDirectories(host_site.Site):
             seen += process.stdout.readline() or self.fail(seen)
         process.kill()
         process.wait()
-        lab.wait_until(lambda: all(node["voter"] for node in self.status("copy")["nodes"]),
-                       "the new node votes", lab.START_S)
+        return new
+
+    def assert_voters(self, *hosts):
+        for directory in "copy", "plant":
+            self.wait_state(directory)
+            nodes = self.status(directory)["nodes"]
+            self.assertEqual([(node["host"], node["voter"]) for node in nodes],
+                             [(host, True) for host in hosts])
+
+    @release
+    def test_abandoned_replacement_is_finished_from_the_other_one(self):
+        self.deploy("abc")
+        new = self.abandon_replacement()
+        self.done("node", "replace", "copy", 3, new)
+        self.assert_voters(self.hosts[0].address, self.hosts[1].address, new)
+
+    @release
+    def test_abandoned_replacement_of_a_dead_node_ends_in_the_other_one(self):
+        self.deploy("abc")
+        self.done("node", "kill", "plant", 3)
+        lab.wait_until(lambda: "copies: 2 of 3" in self.eidolon("status", "plant").stdout,
+                       "the leader misses the node")
+        new = self.abandon_replacement()
         self.assertExit(self.eidolon("node", "replace", "copy", 3, new), FAILED, "already")
-        self.wait_state("copy")
+        self.assert_voters(self.hosts[0].address, self.hosts[1].address, new)
 
     def test_drained_host_is_known_to_the_other_one(self):
         self.deploy("abc")
