@@ -94,6 +94,7 @@ static const char *const cluster_files[] = {
     "cluster.new",
     BARRED_FILE,
     "lock",
+    "lock.new",
     "network",
     "network.new",
     "forwards",
