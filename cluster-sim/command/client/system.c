@@ -14,6 +14,9 @@
 enum {
     PIECE_BYTES = 65536,
     REPORTED_MS = 5000, /* between two lines of progress */
+    BOOT_S = 600,       /* more than the world's own deadlines together */
+    LOOK_MS = 200,
+    SLOW_STOP_MS = 15000, /* then the cause of the delay is printed */
 };
 
 static enum outcome fail_read(int error)
@@ -131,6 +134,33 @@ enum outcome system_reboot(const struct cluster *cluster, const char *what, bool
     TRY(system_request(cluster, what, request, line, refusal));
     return refusal[0] != 0 ? outcome_fail(OUTCOME_FAILED, "the world does not reboot: %s", refusal)
                            : OUTCOME_OK;
+}
+
+enum outcome system_await_boot(const struct cluster *cluster, const char *what, unsigned before,
+                               struct system_look *look)
+{
+    const uint64_t began_ms = clock_ms();
+    for (bool is_slow = false; clock_ms() < began_ms + BOOT_S * 1000ull; sleep_ms(LOOK_MS)) {
+        enum outcome outcome = system_ask(cluster, what, look);
+        if (outcome != OUTCOME_OK ||
+            (look->boots != before && strcmp(look->boot_state, "up") == 0)) {
+            return outcome;
+        }
+        if (strcmp(look->boot_state, "halted") == 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the system has halted instead of booting; shells still work, and "
+                                "the leader's log says why: %s log %s NODE",
+                                command_name(), cluster->shown);
+        }
+        if (!is_slow && look->boots == before && clock_ms() > began_ms + SLOW_STOP_MS) {
+            progress("services are still stopping; to kill them: %s world reboot %s --force",
+                     command_name(), cluster->shown);
+            is_slow = true;
+        }
+    }
+    return outcome_fail(OUTCOME_TIMED_OUT,
+                        "the system has not booted after %d s; look at: %s status %s", BOOT_S,
+                        command_name(), cluster->shown);
 }
 
 enum outcome system_has_user(const struct cluster *cluster, const char *what, const char *name,

@@ -19,6 +19,10 @@ MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what,
                                       bool at_once);
 
+/* Wait until the system is up, in a later boot than `before`. FAILED, TIMED_OUT: reported. */
+MUST_CHECK enum outcome system_await_boot(const struct cluster *cluster, const char *what,
+                                          unsigned before, struct system_look *look);
+
 /* Does ssh accept the word `name` as a user? The world must have Python. FAILED: reported. */
 MUST_CHECK enum outcome system_has_user(const struct cluster *cluster, const char *what,
                                         const char *name, bool *has);

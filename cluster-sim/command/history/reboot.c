@@ -24,12 +24,6 @@ static const struct command_option cold_option = {
 
 #define WHAT "world reboot"
 
-enum {
-    DEADLINE_S = 600, /* more than the world's own deadlines together */
-    LOOK_MS = 200,
-    SLOW_MS = 15000, /* then the cause of the delay is printed */
-};
-
 static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
 {
     TRY(system_ask(cluster, WHAT, look));
@@ -40,34 +34,6 @@ static enum outcome require_reboots(const struct cluster *cluster, struct system
                             cluster->shown, command_name(), cluster->shown);
     }
     return OUTCOME_OK;
-}
-
-/* Until the system is up, in a later boot than `before`. */
-static enum outcome await_boot(const struct cluster *cluster, unsigned before,
-                               struct system_look *look)
-{
-    const uint64_t began_ms = clock_ms();
-    for (bool is_slow = false; clock_ms() < began_ms + DEADLINE_S * 1000ull; sleep_ms(LOOK_MS)) {
-        enum outcome outcome = system_ask(cluster, WHAT, look);
-        if (outcome != OUTCOME_OK ||
-            (look->boots != before && strcmp(look->boot_state, "up") == 0)) {
-            return outcome;
-        }
-        if (strcmp(look->boot_state, "halted") == 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "the system has halted instead of booting; shells still work, and "
-                                "the leader's log says why: %s log %s NODE",
-                                command_name(), cluster->shown);
-        }
-        if (!is_slow && look->boots == before && clock_ms() > began_ms + SLOW_MS) {
-            progress("services are still stopping; to kill them: %s " WHAT " %s --force",
-                     command_name(), cluster->shown);
-            is_slow = true;
-        }
-    }
-    return outcome_fail(OUTCOME_TIMED_OUT,
-                        "the system has not booted after %d s; look at: %s status %s", DEADLINE_S,
-                        command_name(), cluster->shown);
 }
 
 static enum outcome await_services(const struct cluster *cluster)
@@ -106,11 +72,11 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
         TRY(system_reboot(cluster, WHAT, at_once));
     }
     const unsigned before = look.boots;
-    TRY(await_boot(cluster, before, &look));
+    TRY(system_await_boot(cluster, WHAT, before, &look));
     if (look.has_services) {
         TRY(await_services(cluster));
     }
-    TRY(await_boot(cluster, before, &look));
+    TRY(system_await_boot(cluster, WHAT, before, &look));
     printf("the system has rebooted%s\n",
            strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
     status_print_services(cluster, &look);

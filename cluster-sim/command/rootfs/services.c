@@ -62,7 +62,9 @@ enum outcome services_welcome(const struct cluster *cluster)
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
     if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0) {
         progress("the system was halted, and boots again");
-        outcome = system_reboot(cluster, "start", false);
+        TRY(system_reboot(cluster, "start", false));
+        /* Until then, the reboot would end a new shell. */
+        TRY(system_await_boot(cluster, "start", look.boots, &look));
     }
     for (unsigned count = 0; outcome == OUTCOME_OK && count < ROOTFS_PORTS_MAX; count++) {
         unsigned long port = strtoul(rest, &rest, 10);
