@@ -1,5 +1,6 @@
 """Commands are stopped, killed and combined, and the promises of promises.py must hold."""
 
+import fcntl
 import itertools
 import os
 import random
@@ -23,6 +24,15 @@ REDUCE_COPIES = "node add", "node remove", "node replace", "node lose-disk", "re
 def operations_for(operator):
     return [name for name, each in OPERATIONS.items()
             if each.on_hosts in (None, operator.has_hosts)]
+
+
+def is_locked(directory):
+    with open(directory / "lock", "a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
 
 
 class Coverage(unittest.TestCase):
@@ -67,6 +77,8 @@ class Trials:
             for point in points:
                 if not (is_reached := command.run_to(point)):
                     break
+                if is_locked(self.place / self.directories[-1]):
+                    continue  # others wait for that; kill_at covers the point
                 self.observe_at(command)
                 # Another directory cannot see a change of this one's files.
                 if len(self.directories) == 1 or not command.points[-1].startswith(FILE_CALLS):
