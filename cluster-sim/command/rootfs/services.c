@@ -16,7 +16,9 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/upload.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
+#include "include/abi.h"
 #include "include/boot_config.h"
 #include "objects/world/services/places.h"
 
@@ -48,6 +50,15 @@ static enum outcome forward_port(const struct cluster *cluster, unsigned long po
     return OUTCOME_OK;
 }
 
+/* The copy of a restore point runs no programs, and never boots (history/copy.h). */
+static bool is_paused_copy(void)
+{
+    char path[NODE_PATH_BYTES];
+    uint64_t history;
+    return disk_read_history(node_path(path, 1, "boot.conf"), &history) == 0 &&
+           history == ABI_HISTORY_STILL;
+}
+
 enum outcome services_welcome(const struct cluster *cluster)
 {
     struct system_look look;
@@ -60,7 +71,7 @@ enum outcome services_welcome(const struct cluster *cluster)
     }
     system_look_warn(cluster, &look);
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
-    if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0) {
+    if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0 && !is_paused_copy()) {
         progress("the system was halted, and boots again");
         TRY(system_reboot(cluster, "start", false));
         /* Until then, the reboot would end a new shell. */
