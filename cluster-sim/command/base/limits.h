@@ -119,6 +119,7 @@ enum {
     COMMAND_TUNNEL_CONNECT_MS = 2000,       /* then the next attempt */
     COMMAND_TUNNEL_PAUSE_MS = 250,          /* before the next attempt */
     COMMAND_TUNNEL_LOGIN_MS = 20000,        /* ssh's own part, on a busy cluster */
+    COMMAND_TUNNEL_REFRESH_MS = 5000,       /* between two runs of `status` after failed logins */
     COMMAND_TUNNEL_LOOK_MS = 1000,          /* how often to see whether what was sent is acknowledged */
     COMMAND_TUNNEL_SILENT_MS = 3000,        /* then the world is asked by a second connection; */
     COMMAND_TUNNEL_DEAD_MS = 6000,          /* if that was answered so long ago and the first is silent still, it is dead */

@@ -10,6 +10,7 @@
 
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
@@ -61,6 +62,8 @@ void tunnel_end(struct tunnel *tunnel)
         }
     }
     (void)unlink(SSH_CONTROL_FILE);
+    child_kill(tunnel->refresher);
+    tunnel->refresher = 0;
 }
 
 /* --- Clients --- */
@@ -159,15 +162,29 @@ static void look_at_connecting(struct tunnel *tunnel, uint64_t now_ms)
     tunnel->state = TUNNEL_LOGGING_IN;
 }
 
+static void refresh_directory(struct tunnel *tunnel, uint64_t now_ms)
+{
+    char command[PATH_MAX];
+    if (tunnel->refresher > 0 || now_ms < tunnel->refresh_ms ||
+        own_file_find(OWN_FILE_COMMAND, command) != OUTCOME_OK) {
+        return;
+    }
+    const char *const words[] = {command, "status", tunnel->cluster->directory, NULL};
+    const struct child_setup setup = {
+        .death_signal = SIGKILL, .unblocks_signals = true, .output.path = "/dev/null"};
+    tunnel->refresher = child_start(words, &setup);
+    tunnel->refresh_ms = now_ms + COMMAND_TUNNEL_REFRESH_MS;
+}
+
 /* --- Is it alive? --- */
 
-static bool ssh_has_ended(struct tunnel *tunnel)
+static bool reap(pid_t *child)
 {
-    if (tunnel->ssh == 0 || child_runs(tunnel->ssh, 0)) {
+    if (*child <= 0 || child_runs(*child, 0)) {
         return false;
     }
-    (void)child_wait(tunnel->ssh);
-    tunnel->ssh = 0;
+    (void)child_wait(*child);
+    *child = 0;
     return true;
 }
 
@@ -257,14 +274,18 @@ static bool has_to_fall(struct tunnel *tunnel, uint64_t now_ms)
     if (looks) {
         tunnel->look_ms = now_ms + COMMAND_TUNNEL_LOOK_MS;
     }
-    return (tunnel->state >= TUNNEL_LOGGING_IN && ssh_has_ended(tunnel)) || is_idle(tunnel) ||
+    return (tunnel->state >= TUNNEL_LOGGING_IN && reap(&tunnel->ssh)) || is_idle(tunnel) ||
            (making && now_ms >= tunnel->deadline_ms) || (looks && is_dead(tunnel, now_ms));
 }
 
 static void serve_ssh(struct tunnel *tunnel, const struct poll_set *set, uint64_t now_ms)
 {
     bool wanted = count_clients(tunnel, TUNNEL_WAITING) > 0;
+    (void)reap(&tunnel->refresher);
     if (has_to_fall(tunnel, now_ms)) {
+        if (tunnel->state == TUNNEL_LOGGING_IN) {
+            refresh_directory(tunnel, now_ms);
+        }
         fall(tunnel, now_ms);
     } else if (tunnel->state == TUNNEL_DOWN && wanted && now_ms >= tunnel->next_ms) {
         begin_connecting(tunnel, now_ms);

@@ -13,6 +13,8 @@
  *
  * DOWN -> CONNECTING (a client waits) -> LOGGING_IN -> UP; any -> DOWN (fall)
  *
+ * After a failed login a child runs `status`, which fetches a rotated host key.
+ *
  * Works in the cluster's directory. Only the owner can access the socket, DIR/ssh/control. */
 #ifndef EIDOLON_COMMAND_TUNNEL_H
 #define EIDOLON_COMMAND_TUNNEL_H
@@ -41,6 +43,8 @@ struct tunnel {
     uint64_t silent_ms;    /* no acknowledgment since then; 0: none is outstanding */
     int probe;             /* a second connection, while the first is silent; -1: none */
     uint64_t answered_ms;  /* when the probe was answered; 0: not yet */
+    pid_t refresher;       /* that child; 0: none */
+    uint64_t refresh_ms;   /* the earliest time for another */
     struct tunnel_client clients[COMMAND_TUNNEL_CLIENTS_MAX];
 };
 

@@ -122,6 +122,11 @@ class TwoDirectories(host_site.Site):
         self.done("deploy", "plant")
         self.assertEchoes(connection)
 
+    def test_exec_in_the_other_one_fetches_a_rotated_host_key(self):
+        self.deploy("a")
+        self.done("keys", "rotate", "plant")
+        self.assertEqual(self.done("exec", "copy", "print(6 * 7)"), "42\n")
+
     def test_of_two_simultaneous_changes_each_succeeds_whole_or_not_at_all(self):
         self.deploy("a")
         changes = {"plant": ("--resolver", "192.0.2.53"), "copy": ("--mtu", "1400")}
