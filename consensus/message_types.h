@@ -28,6 +28,8 @@ enum {
     NODE_MESSAGE_WARM = 74,
     /* lane 0, with CAPABILITY_DIGESTS: struct digest_message (replicate/node/node_agreement.h). */
     NODE_MESSAGE_DIGEST = 75,
+    /* lane 0, with CAPABILITY_FRAMES: a struct unseen_frame (replicate/world/world_frames.h). */
+    NODE_MESSAGE_FRAME = 76,
     /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,
     /* lane 0, with CAPABILITY_LINK_REPORTS: a struct link_report (replicate/node/node_links.h). */

@@ -174,8 +174,9 @@ enum {
     DIRTY_PAGES_RESERVE = 8,
     /* Pages that one call of the world discards: a step of the loop, and at most a part of what an epoch may change. */
     DISCARD_STEP_PAGES = 64,
-    /* Frames for the world that arrived while its epoch had no room, or its ring was full. Beyond it they are dropped, as a wire may. */
-    WORLD_FRAMES_QUEUED_MAX = 64,
+    /* Frames that arrived while the world was paused, its epoch had no room, or its ring was full:
+     * a second ring. Beyond it they are dropped, as a wire may. */
+    WORLD_FRAMES_QUEUED_MAX = 256,
     /* A world that waits closes an epoch that has been dirty for so long: a user's change is durable soon, and a busy timer thread does
      * not make an epoch of each tick. */
     WAITING_DIRTY_AGE_MS = 20,
@@ -249,6 +250,8 @@ enum {
     NODE_MOVE_HURRY_MS = 300,
     /* What a move's target may lack of the log when the world is stopped for it: few enough for one message. */
     NODE_MOVE_LAG_ENTRIES = 16,
+    /* After a move, switches and routers may take so long to follow the announcement. */
+    NODE_MOVE_STRAGGLERS_MS = 200,
     /* What a person is told of (node_events.c): another node that was silent for so long is lost, and so is a majority. One that was never heard may boot far
      * more slowly than this one. */
     NODE_EVENTS_LOOK_MS = 100,

@@ -21,6 +21,7 @@ static void send_frame(struct sim *sim, const struct sim_frame *frame, sim_event
 static void request_arrives(struct sim *sim, void *context, uint64_t rewinds)
 {
     struct sim_node *holder = rewinds == sim->past.rewinds ? sim_lan_receiver(sim) : NULL;
+    sim->lan.requests++;
     if (holder != NULL && !sim->cut[0][holder->number] && holder->frozen_until_ns <= sim->now_ns) {
         node_world_frame_received(holder->node, context, sizeof(struct sim_frame));
         sim_wake(holder, 3000);

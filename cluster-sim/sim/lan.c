@@ -44,7 +44,7 @@ void sim_lan_learn(struct sim_node *node)
 struct sim_node *sim_lan_receiver(const struct sim *sim)
 {
     struct sim_node *node = sim->lan.world_port;
-    return node != NULL && sim_alive(node) && node->holds_address ? node : NULL;
+    return node != NULL && sim_alive(node) ? node : NULL;
 }
 
 static void announce(void *context)

@@ -19,6 +19,7 @@ struct sim_lan {
     bool exists;
     enum { SIM_RIVAL_NONE, SIM_RIVAL_MACHINE, SIM_RIVAL_GATEWAY } rival; /* for the address */
     uint64_t gateway_probes;
+    uint64_t requests;           /* that have reached the switch */
     struct sim_node *world_port; /* the switch's entry for the world; it never expires */
 };
 
@@ -28,7 +29,7 @@ void sim_lan_attach(struct sim_node *node);
 
 /* `node` has sent a frame from the world's MAC address. */
 void sim_lan_learn(struct sim_node *node);
-/* The node that takes a frame for the world now. NULL: the frame is lost. */
+/* The node that gets a frame for the world now. NULL: the frame is lost. */
 struct sim_node *sim_lan_receiver(const struct sim *sim);
 
 #endif

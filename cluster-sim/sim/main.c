@@ -54,6 +54,7 @@ static const struct scenario {
     {.name = "bad-moments", .faults = "rot,lying-flush,disk-error,full-disk,hung-disk,crash,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
     {.name = "failover", .faults = "none", .pause_ms = 1000, .script = sim_failover_run},
     {.name = "stalls", .faults = "none", .pause_ms = 1000, .script = sim_stalls_run},
+    {.name = "handovers", .faults = "none", .pause_ms = 5, .script = sim_handovers_run},
     {.name = "slow", .faults = "none", .pause_ms = 5000, .script = sim_slow_run},
     {.name = "placement", .faults = "none", .pause_ms = 10000, .script = sim_placement_run,
      .prepare = sim_lan_prepare},

@@ -24,7 +24,7 @@ struct net_events {
     void (*link_data)(void *context, unsigned peer, unsigned lane, const void *data, size_t bytes);
     /* The link ended, not by links_reset. */
     void (*link_down)(void *context, unsigned peer, unsigned lane);
-    /* A frame for the world, while this node holds its address; borrowed for the call. */
+    /* A frame for the world, also if it does not run here; borrowed for the call. */
     void (*world_frame)(void *context, const void *frame, size_t bytes);
     /* The time server has answered (include/machine.h). */
     void (*time)(void *context, const struct machine_time *time);

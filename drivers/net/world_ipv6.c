@@ -120,6 +120,13 @@ static bool content_may_leave(const uint8_t *frame, const uint8_t *hardware)
     return protocol == IPV4_PROTOCOL_TCP || protocol == IPV4_PROTOCOL_UDP;
 }
 
+static bool has_identifier(const uint8_t *address, const uint8_t *hardware)
+{
+    const uint8_t own[HALF] = {hardware[0] ^ 2u, hardware[1], hardware[2], 0xff, 0xfe,
+                               hardware[3],      hardware[4], hardware[5]};
+    return address[0] != 0xff && memcmp(address + HALF, own, HALF) == 0;
+}
+
 void world_ipv6_forget_routers(struct world_ipv6 *world)
 {
     memset(world->routers, 0, sizeof world->routers);
@@ -128,12 +135,9 @@ void world_ipv6_forget_routers(struct world_ipv6 *world)
 enum world_ipv6_leave world_ipv6_check(struct world_ipv6 *world, const uint8_t *hardware,
                                        const uint8_t *frame, size_t bytes)
 {
-    const uint8_t own[HALF] = {hardware[0] ^ 2u, hardware[1], hardware[2], 0xff, 0xfe,
-                               hardware[3],      hardware[4], hardware[5]};
     const uint8_t *source = frame + IPV6_SOURCE;
     if (!ethernet_is_ipv6(frame, bytes) || content_bytes(frame) < MESSAGE_BYTES_MIN ||
-        source[0] == 0xff || memcmp(source + HALF, own, HALF) != 0 ||
-        !content_may_leave(frame, hardware)) {
+        !has_identifier(source, hardware) || !content_may_leave(frame, hardware)) {
         return WORLD_IPV6_REFUSED;
     }
     if (frame[IPV6_PROTOCOL] == IPV6_PROTOCOL_ICMP && frame[IPV6_CONTENT] == ROUTER_QUESTION) {
@@ -286,6 +290,18 @@ enum world_ipv6_fate world_ipv6_sort(struct world_ipv6 *world, const uint8_t *fr
     default:
         return WORLD_IPV6_DROPPED;
     }
+}
+
+bool world_ipv6_may_be_for(const uint8_t *hardware, const uint8_t *frame, size_t bytes)
+{
+    if (!ethernet_is_ipv6(frame, bytes) || frame[IPV6_SOURCE] == 0xff ||
+        has_identifier(frame + IPV6_SOURCE, hardware)) {
+        return false;
+    }
+    const uint8_t protocol = frame[IPV6_PROTOCOL];
+    return has_identifier(frame + IPV6_DESTINATION, hardware) &&
+           (protocol == IPV4_PROTOCOL_TCP || protocol == IPV4_PROTOCOL_UDP ||
+            protocol == IPV6_PROTOCOL_PIECE);
 }
 
 /* --- What the node says ----------------------------------------------------------------------- */

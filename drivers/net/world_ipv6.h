@@ -3,7 +3,7 @@
  *
  * All of the world's addresses end in its EUI-64 interface identifier (RFC 4291, appendix A). The
  * node learns them from outgoing frames, and the world announces them at each resume. So a world
- * that sends no IPv6 receives none.
+ * that sends no IPv6 receives none, except around a resume (world_ipv6_may_be_for).
  *
  * Guarantees:
  * - RING: the world cannot spoof an interface identifier or MAC address, or act as a router.
@@ -54,6 +54,10 @@ enum world_ipv6_fate { WORLD_IPV6_DROPPED, WORLD_IPV6_PASSES, WORLD_IPV6_ASKS };
 
 /* Classify an incoming IPv6 frame. */
 enum world_ipv6_fate world_ipv6_sort(struct world_ipv6 *world, const uint8_t *frame, size_t bytes);
+
+/* For a node that knows no address yet, or no longer: is the frame TCP, UDP or a fragment, from
+ * another machine to the interface identifier of `hardware`? */
+bool world_ipv6_may_be_for(const uint8_t *hardware, const uint8_t *frame, size_t bytes);
 
 /* Build the reply to a frame classified as WORLD_IPV6_ASKS. */
 void world_ipv6_answer(const struct world_ipv6 *world, const uint8_t *question,

@@ -400,7 +400,7 @@ static bool refused(const uint8_t *frame, size_t bytes)
     if (port != WORLD_PLAIN_PORT && port != WORLD_DESKTOP_PORT && !is_barred) {
         return false;
     }
-    uint8_t *place = card_place();
+    uint8_t *place = held ? card_place() : NULL;
     if (place != NULL) {
         memset(place, 0, ETHERNET_FRAME_BYTES_MIN);
         tcp_reset_make(frame, place);
@@ -412,6 +412,10 @@ static bool refused(const uint8_t *frame, size_t bytes)
 /* False: it was dealt with here. */
 static bool passes_ipv6(const uint8_t *frame, size_t bytes)
 {
+    if (ipv6.address_count == 0 && (!held || announced < WORLD_ANNOUNCEMENTS)) {
+        /* Around a move, the world's addresses are not known. */
+        return !is_for_many(frame) && world_ipv6_may_be_for(boot->world_mac, frame, bytes);
+    }
     enum world_ipv6_fate fate = world_ipv6_sort(&ipv6, frame, bytes);
     uint8_t *answer = fate == WORLD_IPV6_ASKS && events->majority(events->context) ? card_place() : NULL;
     if (answer != NULL) {
@@ -451,7 +455,7 @@ static void receive_on_vlan(uint8_t *tagged, size_t tagged_bytes)
         world_port_answer(frame);
     } else if (kind == WORLD_VLAN_UNICAST && to_world && !refused(frame, bytes)) {
         deliver_unicast(frame, bytes);
-    } else if (kind == WORLD_VLAN_BROADCAST && to_all &&
+    } else if (kind == WORLD_VLAN_BROADCAST && to_all && held &&
                world_groups_pass_broadcast(&groups, frame, bytes)) {
         events->world_frame(events->context, frame, bytes);
     }
@@ -459,12 +463,12 @@ static void receive_on_vlan(uint8_t *tagged, size_t tagged_bytes)
 
 void world_port_receive(uint8_t *frame, size_t bytes)
 {
-    if (held && world_vlan_applies(&vlan, frame, bytes)) {
+    if (world_vlan_applies(&vlan, frame, bytes)) {
         receive_on_vlan(frame, bytes);
         return;
     }
     /* What the world's stack would throw away must not cost an epoch. */
-    if (!held || bytes > ABI_FRAME_BYTES_MAX) {
+    if ((!held && is_for_many(frame)) || bytes > ABI_FRAME_BYTES_MAX) {
         return;
     }
     if (is_for_many(frame) && passes_groups(frame, bytes)) {

@@ -40,7 +40,9 @@ void world_port_send(const void *frame, size_t bytes);
  * the frame's own address does. */
 bool world_port_owns(const uint8_t *frame, size_t bytes);
 
-/* Frames from net.c: for the world; and requests for the world's address that came to all (a whole ARP packet). */
+/* Frames from net.c: for the world; and requests for the world's address that came to all (a whole ARP packet).
+ * A node that does not hold the address answers nothing, but still reports unicast frames: after a
+ * move they are passed on. */
 void world_port_receive(uint8_t *frame, size_t bytes);
 void world_port_answer(const uint8_t *frame);
 

@@ -312,7 +312,8 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->members = node_set_up_to(boot->node_count);
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
-    node->release.capabilities |= CAPABILITY_OUTAGES | CAPABILITY_RETENTION | CAPABILITY_DIGESTS;
+    node->release.capabilities |=
+        CAPABILITY_OUTAGES | CAPABILITY_RETENTION | CAPABILITY_DIGESTS | CAPABILITY_FRAMES;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
         node->release.capabilities |= CAPABILITY_AVX;
@@ -425,7 +426,7 @@ static void resume_world(struct node *node)
     FOR_EACH_NODE (peer, node_peers(node)) {
         if (peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
             enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_RESUMED, NULL, 0, NULL, 0);
-            (void)status; /* it only ends a measurement: a lost one shows there as unknown */
+            (void)status; /* without it, a move's source passes no frames on, and reports a failure */
         }
     }
 }

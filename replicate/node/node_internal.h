@@ -46,6 +46,7 @@ struct move {
     uint64_t started_ns;
     uint64_t paused_ns;               /* when the world was stopped for the present try */
     uint64_t stopped_ns;              /* how long the world stood still, once DONE */
+    unsigned successor;               /* the node that has resumed the world; 0: none yet */
     bool resumed_early;               /* the target said that it resumed the world; this node still led */
     char reason[120];
 };
@@ -312,6 +313,8 @@ const char *node_move_refusal(const struct node *node, uint64_t target);
 void node_move_tick(struct node *node);
 void node_move_lost(struct node *node);
 void node_move_resumed(struct node *node, unsigned peer);
+/* Has the world just moved away, so that its frames are passed on? */
+bool node_move_takes_frames(const struct node *node);
 uint64_t node_move_deadline_ns(const struct node *node);
 /* disk/health.c */
 const char *node_disk_health_word(enum disk_health health);

@@ -4,13 +4,17 @@
  *   IDLE, DONE, FAILED --node_move_request--> APPROACHING --target is near the end of the log, world paused--> DRAINING --all committed-->
  *   TRANSFERRING --leadership lost--> AWAY --the other resumed--> DONE
  *   TRANSFERRING --the library gave up--> APPROACHING: the world goes on meanwhile
- *   APPROACHING, DRAINING, TRANSFERRING --deadline--> FAILED: the world goes on here. */
+ *   APPROACHING, DRAINING, TRANSFERRING --deadline--> FAILED: the world goes on here.
+ *
+ * Frames that the world has not seen follow it (replicate/world/world_frames.h). */
 #include <stdio.h>
 #include <string.h>
 
+#include "consensus/message_types.h"
 #include "include/abi.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/world_frames.h"
 
 static void fail(struct node *node, const char *reason)
 {
@@ -95,9 +99,32 @@ static void drain(struct node *node)
     }
 }
 
+bool node_move_takes_frames(const struct node *node)
+{
+    const struct move *move = &node->move;
+    const uint64_t until_ns =
+        move->paused_ns + move->stopped_ns + NODE_MOVE_STRAGGLERS_MS * 1000000ull;
+    return move->state == MOVE_AWAY || (move->successor != 0 && node_now_ns(node) < until_ns);
+}
+
+static void pass_frames_on(struct node *node)
+{
+    const unsigned peer = node->move.successor;
+    if (peer == 0 || (node_peer_capabilities(node, peer) & CAPABILITY_FRAMES) == 0) {
+        return;
+    }
+    struct unseen_frame unseen;
+    for (size_t bytes; (bytes = world_frames_take(node->world, &unseen)) > 0;) {
+        enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_FRAME,
+                                        &unseen, bytes, NULL, 0);
+        (void)status; /* lost, as on a congested wire */
+    }
+}
+
 void node_move_tick(struct node *node)
 {
     struct move *move = &node->move;
+    pass_frames_on(node);
     bool late = node_now_ns(node) - move->started_ns > (uint64_t)NODE_MOVE_DEADLINE_MS * 1000000u;
     switch (move->state) {
     case MOVE_APPROACHING:
@@ -140,6 +167,7 @@ void node_move_tick(struct node *node)
 
 void node_move_lost(struct node *node)
 {
+    node->move.successor = 0; /* of an earlier move */
     if (node->move.state == MOVE_TRANSFERRING) {
         node->move.state = MOVE_AWAY;
         if (node->move.resumed_early) {
@@ -163,6 +191,7 @@ void node_move_resumed(struct node *node, unsigned peer)
         return;
     }
     move->stopped_ns = node_now_ns(node) - move->paused_ns;
+    move->successor = peer;
     if (peer == move->target) {
         move->state = MOVE_DONE;
         move->reason[0] = '\0';

@@ -1,6 +1,7 @@
 /* The events of the node's channels: hellos, capabilities, and who handles which message. */
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/world_frames.h"
 
 static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
 {
@@ -98,6 +99,10 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane,
         message->header_bytes == 0 && message->body_bytes == 0) {
         node_move_resumed(node, peer);
         return STATUS_OK;
+    }
+    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FRAME &&
+        message->body_bytes == 0) {
+        return world_frames_accept(node->world, message->header, message->header_bytes);
     }
     if (lane == PEERS_LANE_RAFT &&
         (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_ALONE ||

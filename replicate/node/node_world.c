@@ -86,7 +86,7 @@ bool node_world_read_clock(const struct node *node, bool wall, uint64_t *ns)
 
 void node_world_frame_received(struct node *node, const void *frame, size_t bytes)
 {
-    if (!node->restarting) {
+    if (!node->restarting && (world_hosting(node->world) || node_move_takes_frames(node))) {
         world_frame_received(node->world, frame, bytes);
     }
 }

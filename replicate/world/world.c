@@ -506,7 +506,7 @@ void world_step_down(struct world *world)
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;
     world->awaits = WORLD_AWAITS_NOTHING;
     world->part_sealed = false;
-    world->queue_count = 0;
+    world->left_epoch = world->committed;
     world->dirty_since_ns = 0;
     world->delta_bytes = 0;
     world_outage_leave(world);

@@ -168,6 +168,7 @@ void world_faulted(struct world *world, const char *reason);
 bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4], uint64_t *result);
 /* As node_world_read_clock. */
 bool world_read_clock(const struct world *world, bool wall, uint64_t *ns);
+/* After world_step_down the frame is only queued, for world_frames_take. */
 void world_frame_received(struct world *world, const void *frame, size_t bytes);
 uint32_t world_abi(const struct world *world);
 void world_heap(const struct world *world, uint32_t *first, uint32_t *end);

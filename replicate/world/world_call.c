@@ -1,4 +1,4 @@
-/* What the running world does to the kernel: calls, page faults, frames. Everything it says is checked (RING):
+/* What the running world does to the kernel: calls and page faults. Everything it says is checked (RING):
  * the arguments of calls by replicate/world/world_rules.h. */
 #include <stdio.h>
 #include <string.h>
@@ -365,66 +365,4 @@ void world_page_fault(struct world *world, uint64_t address, bool write, bool ex
         return;
     }
     (void)world_touch(world, (uint32_t)(abi_place_of(address) / ABI_PAGE_BYTES), write, false);
-}
-
-/* -- frames -- */
-
-static bool put_frame(struct world *world, const struct queued_frame *frame)
-{
-    struct abi_ring_state state;
-    if (!world_has_room(world) || image_read(world->image, ABI_RING_STATE_ADDRESS - ABI_WORLD_BASE, &state, sizeof state) != STATUS_OK) {
-        return false;
-    }
-    uint32_t pending = world->receive_produced - state.receive_consumed;
-    if (pending > ABI_FRAME_SLOTS) {
-        world_stop(world, WORLD_STOP_RINGS, "the world broke the rules of its receive ring");
-        return false;
-    }
-    if (pending == ABI_FRAME_SLOTS) {
-        return false;
-    }
-    uint64_t slot = ABI_RECEIVE_ADDRESS + (uint64_t)(world->receive_produced % ABI_FRAME_SLOTS) * ABI_FRAME_SLOT_BYTES;
-    if (world_write(world, slot, frame, 4 + frame->bytes) != STATUS_OK) {
-        return false;
-    }
-    uint32_t produced = world->receive_produced + 1;
-    if (world_write(world, ABI_RECEIVE_INFO_ADDRESS, &produced, sizeof produced) != STATUS_OK) {
-        return false; /* the slot is not produced: it is written again */
-    }
-    world->receive_produced = produced;
-    world->wake = true;
-    world->frames_in++;
-    bulk_note_frame(&world->bulk, frame->frame, frame->bytes);
-    return true;
-}
-
-void world_deliver_frames(struct world *world)
-{
-    if (!world_keys_deliver(world)) {
-        return;
-    }
-    if (world->queue_count > 0) {
-        world_write_progress(world);
-    }
-    while (world->queue_count > 0 && put_frame(world, &world->queue[world->queue_first])) {
-        world->queue_first = (world->queue_first + 1) % WORLD_FRAMES_QUEUED_MAX;
-        world->queue_count--;
-    }
-}
-
-void world_frame_received(struct world *world, const void *frame, size_t bytes)
-{
-    bool running = world->hosting && world->record.life == WORLD_LIFE_RUNNING;
-    if (!running || bytes < 14 || bytes > ABI_FRAME_BYTES_MAX || world->queue_count == WORLD_FRAMES_QUEUED_MAX) {
-        world->frames_dropped++;
-        return;
-    }
-    struct queued_frame *slot = &world->queue[(world->queue_first + world->queue_count) % WORLD_FRAMES_QUEUED_MAX];
-    slot->bytes = (uint32_t)bytes;
-    memcpy(slot->frame, frame, bytes);
-    world->queue_count++;
-    world->heard = true;
-    if (!world->paused) {
-        world_deliver_frames(world);
-    }
 }

@@ -30,8 +30,9 @@ struct flight {
 };
 
 struct queued_frame {
-    uint32_t bytes;
-    uint8_t frame[ABI_FRAME_SLOT_BYTES - 4];
+    uint64_t came_ns; /* machine time */
+    uint32_t bytes;   /* from here on, as in a slot of the ring */
+    uint8_t frame[ABI_FRAME_BYTES_MAX];
 };
 
 struct dry_runs {
@@ -128,7 +129,8 @@ struct world {
     struct lookahead *parts_ahead;
 
     uint32_t queue_first, queue_count;
-    struct queued_frame *queue;
+    struct queued_frame *queue;      /* kept by a step-down (world_frames.h), */
+    uint64_t left_epoch;             /* ... at this committed epoch */
 
     uint64_t pages_written_ahead; /* made DIRTY without a fault of their own */
     uint64_t freezes, freeze_pages, delta_bytes_sum, delta_item_bytes, delta_pages, delta_runs, delta_changed_bytes, write_faults, undone_epochs, frames_in, frames_dropped;
@@ -168,7 +170,7 @@ void world_finish_capture(struct world *world);
 /* world_defects.c: ABI_CALL_UNDO and ABI_CALL_REPORT with valid arguments, as world_call. */
 bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *result);
 bool world_report(struct world *world, const uint64_t arguments[4], uint64_t *result);
-/* Move queued frames into the receive ring as far as there is room. */
+/* world_frames.c: move queued frames into the receive ring as far as there is room. */
 void world_deliver_frames(struct world *world);
 /* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
 uint32_t world_frames_pending(const struct world *world);

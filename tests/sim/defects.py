@@ -35,6 +35,11 @@ DEFECTS = [
     own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
     own("address_is_not_refreshed", "replicate/node/node_arp.c",
         "node->machine->world_address_announce(node->machine->context);", "", "placement"),
+    own("move_drops_the_queue", "replicate/world/world.c",
+        "    world->left_epoch = world->committed;\n",
+        "    world->left_epoch = world->committed;\n    world->queue_count = 0;\n", "handovers:3:3"),
+    own("move_drops_later_frames", "replicate/node/node_world.c",
+        " || node_move_takes_frames(node)", "", "handovers:3:3"),
     # -- faults of memory, and reads that fail --
     own("shadow_is_not_verified", "replicate/world/image_capture.c",
         "image->is_damaged |= check != entry->check;", "(void)image, (void)check;", "bad-memory"),

@@ -137,6 +137,8 @@ $(call unit_test,ahci card_link disk disk_select intel nvme,tests/unit/support/f
 $(call unit_test,disk_select,$(call in_command,install/media/partition_table))
 $(call unit_test,intel,libdpdk.a drivers/dpdk.c $(dpdk_users))
 $(call unit_objects,tests/unit/drivers/test_display.c): $(font_header)
+$(call unit_test,world_port,$(patsubst %,drivers/net/%.c, \
+	world_port world_groups world_ipv6 world_vlan ip_fragments node_macs segment_size tcp_reset))
 
 # The kernel's network, once for each of five nodes (tests/unit/drivers/net_stack.h).
 net_stack_sources := tests/unit/drivers/net_stack.c drivers/net/net.c \

@@ -1,0 +1,172 @@
+/* Frames follow the world in a move (replicate/world/world_frames.h), in virtual time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "replicate/world/world_frames.h"
+#include "replicate/world/world_internal.h"
+#include "tests/unit/support/node_cluster.h"
+
+enum { SETTLE_MS = 1500, LIMIT_MS = 500, FRAME_BYTES = 60 };
+
+static struct nodes *nodes;
+static struct nodes_node *source, *target;
+
+static void run(unsigned ms)
+{
+    (void)nodes_run(nodes, ms, NULL);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    nodes = nodes_create(3, 5);
+    nodes->asleep = true;
+    nodes_use_programs_abi(nodes);
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes_power_on(&nodes->node[number]);
+    }
+    run(SETTLE_MS);
+    source = nodes_host(nodes);
+    target = &nodes->node[source->number % 3 + 1];
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    nodes_destroy(nodes);
+    return 0;
+}
+
+static void limit_outages(void)
+{
+    uint64_t result = 1;
+    assert_true(node_world_call(source->node, ABI_CALL_OUTAGE_LIMIT, (const uint64_t[4]){LIMIT_MS},
+                                &result));
+    assert_int_equal(result, 0);
+    run(50);
+}
+
+static void receive_at_source(unsigned count)
+{
+    static const uint8_t frame[ABI_FRAME_BYTES_MAX];
+    for (; count > 0; count--) {
+        node_world_frame_received(source->node, frame, sizeof frame);
+    }
+}
+
+static bool is_moved(const struct nodes *all)
+{
+    (void)all;
+    return source->node->move.state == MOVE_DONE;
+}
+
+static void move(void)
+{
+    assert_int_equal(node_move_request(source->node, target->number), 0);
+    assert_true(nodes_run(nodes, SETTLE_MS, is_moved));
+}
+
+static uint64_t frames_at_target(void)
+{
+    run(50);
+    return target->node->world->frames_in;
+}
+
+static enum status offer(uint64_t epoch, size_t frame_bytes)
+{
+    const struct unseen_frame unseen = {.epoch = epoch};
+    return world_frames_accept(target->node->world, &unseen,
+                               offsetof(struct unseen_frame, frame) + frame_bytes);
+}
+
+static void test_frames_of_a_whole_ring_follow_a_move(void **state)
+{
+    (void)state;
+    world_pause(source->node->world, true);
+    receive_at_source(ABI_FRAME_SLOTS);
+    move();
+    assert_int_equal(frames_at_target(), ABI_FRAME_SLOTS);
+    assert_int_equal(source->node->world->frames_in, 0);
+}
+
+static void test_frames_after_a_move_follow_only_briefly(void **state)
+{
+    (void)state;
+    move();
+    receive_at_source(1);
+    run(NODE_MOVE_STRAGGLERS_MS);
+    receive_at_source(2);
+    assert_int_equal(frames_at_target(), 1);
+}
+
+static void test_frames_older_than_the_outage_limit_are_dropped(void **state)
+{
+    (void)state;
+    limit_outages();
+    world_pause(source->node->world, true);
+    receive_at_source(2);
+    run(LIMIT_MS);
+    receive_at_source(1);
+    move();
+    assert_int_equal(frames_at_target(), 1);
+}
+
+static void test_frames_delayed_on_the_link_beyond_the_limit_are_dropped(void **state)
+{
+    (void)state;
+    limit_outages();
+    move();
+    const uint64_t epoch = source->node->world->left_epoch;
+    assert_int_equal(offer(epoch, FRAME_BYTES), STATUS_OK);
+    run(LIMIT_MS);
+    assert_int_equal(offer(epoch, FRAME_BYTES), STATUS_OK);
+    assert_int_equal(frames_at_target(), 1);
+}
+
+static void test_frames_of_another_epoch_are_dropped(void **state)
+{
+    (void)state;
+    move();
+    assert_int_equal(offer(source->node->world->left_epoch - 1, FRAME_BYTES), STATUS_OK);
+    assert_int_equal(frames_at_target(), 0);
+}
+
+static void test_frames_of_a_wrong_size_are_invalid(void **state)
+{
+    (void)state;
+    assert_int_equal(offer(0, 13), STATUS_INVALID);
+    assert_int_equal(offer(0, ABI_FRAME_BYTES_MAX + 1), STATUS_INVALID);
+}
+
+static void test_frames_are_not_sent_to_an_older_release(void **state)
+{
+    (void)state;
+    nodes_power_cut(target);
+    nodes_power_on(target);
+    target->node->release.capabilities &= ~(uint32_t)CAPABILITY_FRAMES;
+    run(SETTLE_MS);
+    world_pause(source->node->world, true);
+    receive_at_source(1);
+    move();
+    assert_int_equal(frames_at_target(), 0);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(test_frames_of_a_whole_ring_follow_a_move),
+        TEST(test_frames_after_a_move_follow_only_briefly),
+        TEST(test_frames_older_than_the_outage_limit_are_dropped),
+        TEST(test_frames_delayed_on_the_link_beyond_the_limit_are_dropped),
+        TEST(test_frames_of_another_epoch_are_dropped),
+        TEST(test_frames_of_a_wrong_size_are_invalid),
+        TEST(test_frames_are_not_sent_to_an_older_release),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
