@@ -17,7 +17,7 @@
 
 enum {
     /* Ticks of 50 ms, so one second. A busy cluster commits replies late, and duplicates slow it
-     * further. After a failover the world itself requests what was lost. */
+     * further. After a failover connection_knock retransmits. */
     RETRANSMIT_TICKS_LEAST = 20,
     /* What the far side has taken is made up for in pieces of several segments. */
     ROOM_BYTES_LEAST = 16384,
@@ -169,7 +169,7 @@ bool connection_request(struct connection *connection, const char *request,
     return false;
 }
 
-void connection_knock(struct connection *connection)
+void connection_knock(struct connection *connection, bool is_other_node)
 {
     if (connection->state == CONNECTION_OPENING) {
         tcp_rexmit_rto(connection->far);
@@ -177,10 +177,10 @@ void connection_knock(struct connection *connection)
     if (connection->was_probed) {
         connection_probe(connection);
     }
-    /* The world would ask for a lost wide window segment by segment, with a commit for each. */
+    /* The world's duplicate ACKs reach only active connections, and cost a commit a segment. */
     struct tcp_pcb *far = connection->state == CONNECTION_OPEN ? connection->far : NULL;
-    if (far != NULL && far->snd_nxt - far->lastack > QUEUE_BYTES_SURE &&
-        clock_ms() >= connection->resent_ms + CONNECTION_BURST_MS) {
+    if (far != NULL && far->unacked != NULL &&
+        (is_other_node || clock_ms() >= connection->resent_ms + CONNECTION_BURST_MS)) {
         connection->resent_ms = clock_ms();
         tcp_rexmit_rto(far);
     }

@@ -61,8 +61,9 @@ bool connection_request(struct connection *connection, const char *request,
 /* A new leader announces the world several times within this time. */
 enum { CONNECTION_BURST_MS = 500 };
 
-/* The far side may be back: retransmit a pending SYN, or a wide window of data, at once. */
-void connection_knock(struct connection *connection);
+/* The far side may be back: retransmit a pending SYN at once, and unacknowledged data once in each
+ * burst. `is_other_node`: another one sent the last announcement, so this is a new burst. */
+void connection_knock(struct connection *connection, bool is_other_node);
 
 /* Ask the far side whether it knows the connection: one that does not resets it. A rewound world
  * discards frames until it has announced itself, so connection_knock asks again. */

@@ -60,11 +60,12 @@ bool way_in_input(struct way_in *way_in, unsigned sender, const uint8_t *frame, 
     if (!is_announcement(frame)) {
         return stack_input(frame, bytes);
     }
+    const bool is_other_node = sender != way_in->announcer;
     if (!shows_resume(way_in, sender)) {
         return false;
     }
     for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
-        connection_knock(&way_in->connections[at]);
+        connection_knock(&way_in->connections[at], is_other_node);
     }
     return false;
 }

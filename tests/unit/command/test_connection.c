@@ -139,12 +139,30 @@ static void test_connection_probe_is_repeated_when_the_world_announces_itself(vo
 {
     (void)state;
     const uint32_t first = establish(NULL);
-    connection_knock(&connection);
+    connection_knock(&connection, false);
     assert_int_equal(sent_end, first);
     connection_probe(&connection);
     sent_end = first;
-    connection_knock(&connection);
+    connection_knock(&connection, false);
     assert_int_equal(sent_end, first - 1);
+    reset();
+}
+
+static void test_connection_one_byte_is_repeated_to_each_new_leader(void **state)
+{
+    (void)state;
+    const uint32_t first = establish(NULL);
+    assert_int_equal(send(client, "k", 1, MSG_NOSIGNAL), 1);
+    serve();
+    for (unsigned leader = 0; leader < 2; leader++) {
+        sent_end = first;
+        connection_knock(&connection, true);
+        assert_int_equal(sent_end, first + 1);
+    }
+    acknowledge(first + 1, 0);
+    sent_end = first;
+    connection_knock(&connection, true);
+    assert_int_equal(sent_end, first);
     reset();
 }
 
@@ -214,6 +232,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_connection_probe_is_repeated_when_the_world_announces_itself),
+        cmocka_unit_test(test_connection_one_byte_is_repeated_to_each_new_leader),
         cmocka_unit_test(test_connection_client_gets_only_the_answer_however_it_is_split),
         cmocka_unit_test(test_connection_prompt_longer_than_the_window_is_discarded),
         cmocka_unit_test(test_connection_that_ends_before_its_answer_ends_for_the_client),
