@@ -100,7 +100,6 @@
 #define IPV6_GRACE_S 10                /* for which routers are asked before something ends by its lifetime: three questions */
 #define NETWORK_ANSWER_WAIT_MS 40      /* for an answer that takes the acknowledgement of a lone segment along, as on Linux: who sends a
                                        * request in two pieces may wait for it */
-#define NETWORK_RECOVERY_MS 120000     /* after a takeover: by then peers have sent again what was lost with the old host */
 #define NETWORK_MEMORY_RETRY_MS 20    /* without memory for output: try again after so long */
 
 /* SSH (objects/ssh): what a client's connection and its channels may hold. */

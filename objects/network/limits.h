@@ -24,6 +24,12 @@
 #define NETWORK_HEAP_RESERVE_BYTES \
     (NETWORK_MEMORY_KEPT_BYTES + NETWORK_MEMORY_OF_ROOT_BYTES + NETWORK_SHORT_BYTES)
 
+/* After a failover (recovery.h). */
+#define NETWORK_RECOVERY_MS 5000u /* of duplicate ACKs; by then a peer's own timer is faster */
+#define RECOVERY_ACTIVE_TICKS 4u  /* two seconds; an upload is not silent for longer */
+#define RECOVERY_SLOTS_KEPT (ABI_FRAME_SLOTS / 2) /* of the transmit ring, for replies */
+#define RECOVERY_PAUSE_MS 50u /* between batches of ACKs, so that most epochs have none */
+
 _Static_assert(TCP_SOCKETS_MAX + NETWORK_CONNECTIONS_MAX + NETWORK_LISTENERS_MAX <= 65535,
                "a port counts them in 16 bits");
 

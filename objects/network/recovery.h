@@ -1,4 +1,10 @@
-/* Speeds up TCP loss recovery after a failover. Called by network.c. */
+/* Speeds up TCP loss recovery after a failover, in which segments may be lost. Called by network.c.
+ *
+ * 1. Our unacknowledged data is retransmitted at once.
+ * 2. Connections that were active get duplicate ACKs, which may trigger a fast retransmit.
+ * 3. The others get one ACK. A peer that has dropped its connection answers with a reset.
+ *
+ * The ACKs of 2 and 3 are paced, and leave half of the transmit ring to other output. */
 #ifndef OBJECTS_NETWORK_RECOVERY_H
 #define OBJECTS_NETWORK_RECOVERY_H
 
@@ -8,10 +14,14 @@ struct abi_frame_slot;
 struct heads;
 struct tcp_pcb;
 
-/* Segments in flight may be lost with the old leader, and a peer's timeout takes a second or more.
- * So this sends duplicate ACKs to trigger fast retransmit, and resends our unacknowledged data.
- * Peers that have dropped the connection answer with a reset. */
+/* Call at a resume, before ticks_catch_up: the outage makes no connection idle.
+ * O(busy connections). */
 void recovery_begin(void);
+
+/* Sends the next batch of ACKs, if it is due. */
+void recovery_run(uint64_t now_ns);
+/* The next deadline for recovery_run, or ABI_NEVER. */
+uint64_t recovery_due_ns(uint64_t now_ns);
 
 /* The recovering connection that a packet is for, or NULL. */
 struct tcp_pcb *recovery_connection(const struct heads *heads);

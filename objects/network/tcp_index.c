@@ -25,6 +25,7 @@ struct tcp_index {
 };
 
 STATE_VARIABLE(struct tcp_index, tcp_index);
+STATE_VARIABLE(struct tcp_pcb *, walk_next);
 
 static struct tcp_index_entry *entry_of(const struct tcp_pcb *pcb)
 {
@@ -74,6 +75,8 @@ static void leave(struct tcp_pcb *pcb)
     while (*link != pcb)
         link = &entry_of(*link)->hash_next;
     *link = entry->hash_next;
+    if (STATE(walk_next) == pcb)
+        STATE(walk_next) = pcb->next;
     *entry->list_link = pcb->next;
     if (pcb->next != NULL)
         entry_of(pcb->next)->list_link = entry->list_link;
@@ -175,11 +178,25 @@ unsigned tcp_index_port_count(uint16_t port)
     return STATE(tcp_index).port_counts[port];
 }
 
+void tcp_index_begin_walk(void)
+{
+    STATE(walk_next) = tcp_active_pcbs;
+}
+
+struct tcp_pcb *tcp_index_walk(void)
+{
+    struct tcp_pcb *pcb = STATE(walk_next);
+    if (pcb != NULL)
+        STATE(walk_next) = pcb->next;
+    return pcb;
+}
+
 /* --- Queues ----------------------------------------------------------------------------------- */
 
 void tcp_index_touch(struct tcp_pcb *pcb)
 {
-    if (pcb->state != LISTEN && pcb->state != TIME_WAIT && (pcb->flags & TF_INDEXED) != 0)
+    if (pcb->state != LISTEN && pcb->state != TIME_WAIT && (pcb->flags & TF_INDEXED) != 0 &&
+        entry_of(pcb)->queue != TCP_QUEUE_RING)
         tcp_index_move(pcb, TCP_QUEUE_CHANGED);
 }
 

@@ -4,6 +4,8 @@
  * 2. Whatever can make a connection need a timer calls tcp_index_touch, which moves it to
  *    TCP_QUEUE_CHANGED. ticks_plan empties that queue into the others.
  * 3. lwIP's timers visit only TCP_QUEUE_CHANGED.
+ * 4. tcp_index_touch leaves a connection in TCP_QUEUE_RING, so that a write does not cost it its
+ *    turn. It gets ticks there.
  *
  * Finding, adding, moving and removing a connection are O(1). Nothing allocates. */
 #ifndef OBJECTS_NETWORK_TCP_INDEX_H
@@ -25,6 +27,7 @@ enum tcp_queue {
     TCP_QUEUE_SYN_SENT,
     TCP_QUEUE_SYN_RCVD,
     TCP_QUEUE_TIMER,
+    TCP_QUEUE_RING, /* for room in the transmit ring */
 };
 
 /* Private. It follows each pcb that is not of the static pool (pools.h). */
@@ -54,6 +57,11 @@ struct tcp_pcb *tcp_index_input(uint16_t local_port, uint16_t remote_port, bool 
 struct tcp_pcb *tcp_index_peer(const struct tcp_pcb *pcb);
 /* How many pcbs have this local port, in all states and namespaces. */
 unsigned tcp_index_port_count(uint16_t port);
+
+/* One walk through tcp_active_pcbs, which may pause while connections come and go. It omits those
+ * that are newer than its beginning. tcp_index_walk returns the next one; NULL: there is none. */
+void tcp_index_begin_walk(void);
+struct tcp_pcb *tcp_index_walk(void);
 
 /* Does nothing unless the pcb is in tcp_active_pcbs. */
 void tcp_index_touch(struct tcp_pcb *pcb);

@@ -13,6 +13,7 @@
 #include "objects/core/limits.h"
 #include "objects/core/state.h"
 #include "objects/network/keepalive.h"
+#include "objects/network/network.h"
 #include "objects/network/tcp_index.h"
 #include "objects/network/tunables.h"
 
@@ -67,14 +68,22 @@ static enum tcp_queue choose_queue(const struct tcp_pcb *pcb)
 {
     if (pcb->state == SYN_SENT || pcb->state == SYN_RCVD)
         return pcb->state == SYN_SENT ? TCP_QUEUE_SYN_SENT : TCP_QUEUE_SYN_RCVD;
+    if (network_awaits_ring(pcb))
+        return TCP_QUEUE_RING;
     if ((pcb->flags & TF_ACK_DELAY) != 0)
         return TCP_QUEUE_DELAYED_ACK;
     return connection_needs_ticks(pcb) ? TCP_QUEUE_TIMER : keepalive_schedule(pcb);
 }
 
+void ticks_sort_changed(void)
+{
+    for (struct tcp_pcb *pcb; (pcb = tcp_index_first(TCP_QUEUE_CHANGED)) != NULL;)
+        tcp_index_move(pcb, choose_queue(pcb));
+}
+
 static bool tcp_needs_ticks(void)
 {
-    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_TIMER; queue++) {
+    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_RING; queue++) {
         if (tcp_index_count(queue) > 0)
             return true;
     }
@@ -83,7 +92,7 @@ static bool tcp_needs_ticks(void)
 
 struct tcp_pcb *ticks_first_busy(void)
 {
-    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_TIMER; queue++)
+    for (enum tcp_queue queue = TCP_QUEUE_DELAYED_ACK; queue <= TCP_QUEUE_RING; queue++)
         tcp_index_touch_all(queue);
     return tcp_index_first(TCP_QUEUE_CHANGED);
 }
@@ -229,8 +238,7 @@ bool ticks_end_rest(uint32_t ticks)
  * awake anyway. */
 static void plan_tcp_ticks(uint64_t now_ns)
 {
-    for (struct tcp_pcb *pcb; (pcb = tcp_index_first(TCP_QUEUE_CHANGED)) != NULL;)
-        tcp_index_move(pcb, choose_queue(pcb));
+    ticks_sort_changed();
     const uint32_t probe_ticks = keepalive_plan();
     const bool runs = tcp_needs_ticks();
     if (runs && !tcp_runs) {

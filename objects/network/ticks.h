@@ -20,6 +20,9 @@ void ticks_run(uint64_t now_ns);
 /* Reschedules the timers. Returns the next deadline for ticks_run, or ABI_NEVER. */
 uint64_t ticks_plan(uint64_t now_ns);
 
+/* Moves each connection of TCP_QUEUE_CHANGED to the queue of what it waits for. */
+void ticks_sort_changed(void);
+
 /* The first of all connections that are not idle, or NULL; tcp_index_next gives the others. */
 struct tcp_pcb;
 struct tcp_pcb *ticks_first_busy(void);
