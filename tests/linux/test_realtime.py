@@ -3,11 +3,14 @@
 import os
 import unittest
 
+import system_files
 import world
 from linux_world import LinuxWorld
+from puppet import PuppetWorld
 from python_world import PythonTest
 
 PROGRAM = os.path.join(world.BUILD, "tests", "linux-alone", "realtime")
+DIRTIER = os.path.join(world.BUILD, "tests", "linux-alone", "dirtier")
 
 
 class Realtime(unittest.TestCase):
@@ -35,6 +38,50 @@ class Realtime(unittest.TestCase):
         self.start("loop").expect(r"\d+\n")
         self.world.renew()
         self.assertEqual(self.world.run("/tests/realtime none"), "done\n")
+
+
+class WriteThrottling(unittest.TestCase):
+    """A real-time thread sleeps for 1,000 s beside a writer that the cluster keeps up with."""
+
+    def setUp(self):
+        self.world = PuppetWorld({**system_files.python("signal"), "/tests/dirtier": DIRTIER})
+        self.addCleanup(self.world.stop)
+        self.world.do("import signal, time\n"
+                      "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])\n"
+                      "os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(30))")
+        self.world.command("faults 200")
+        self.addCleanup(self.world.start("/tests/dirtier").close)
+        world.wait_until(lambda: " dirtier\n" in self.world.look(), "the writer runs")
+
+    def let_the_writer_run(self):
+        end = self.world.stats()["ticks"] + 20
+        world.wait_until(lambda: self.world.stats()["ticks"] >= end, "the writer has had turns")
+
+    def wake(self, sleep, late_s):
+        self.world.puppet.send(repr(f"print('sleeps', flush=True); {sleep}") + "\n")
+        self.world.puppet.expect("sleeps\n")
+        self.let_the_writer_run()
+        self.world.command(f"forward {(1000 + late_s) * 1000}")
+        self.world.puppet.expect("None\n")
+
+    def is_throttled(self):
+        return b"dirtier" in bytes.fromhex(self.world.command("notices"))
+
+    def assert_throttled_only_after_a_late_wake(self, sleep):
+        self.wake(sleep, late_s=100)
+        self.let_the_writer_run()
+        self.assertFalse(self.is_throttled())
+        self.wake(sleep, late_s=300)
+        world.wait_until(self.is_throttled, "the writer is throttled")
+        self.world.command("forward 10000")
+        world.wait_until(lambda: not self.is_throttled(), "the writer runs freely again")
+
+    def test_a_writer_is_throttled_only_after_a_sleep_has_ended_late(self):
+        self.assert_throttled_only_after_a_late_wake("time.sleep(1000)")
+
+    def test_a_writer_is_throttled_only_after_a_timer_was_served_late(self):
+        self.assert_throttled_only_after_a_late_wake(
+            "signal.alarm(1000); signal.sigwait([signal.SIGALRM])")
 
 
 class Control(PythonTest):

@@ -17,7 +17,7 @@
 
 #define DIRTYING_HEAVY_PAGES 1024u /* a full epoch; most programs start with less */
 #define DIRTYING_BATCH_COST 240u   /* takes about twice as long to commit as a small reply */
-#define DIRTYING_STRICT_COST 120u  /* beside a control task: the nodes do it between two scans */
+#define DIRTYING_STRICT_COST 120u  /* for a late control task: the nodes do it between scans */
 #define DIRTYING_PAGE_COST_MAX 5u
 #define DIRTYING_COMMIT_PAGES 128u /* paid off per commit, unless the task is heavy */
 /* ... and for any task that has waited for input: commits already pace a server or an upload. */
@@ -40,9 +40,9 @@ enum dirtying_wait {
     DIRTYING_WAIT_ALL,    /* until all that it wrote is committed */
 };
 
-/* A turn of `took_ns` has ended, in which the task dirtied `pages`. `is_strict`: a control task
- * runs, which large epochs delay even if the cluster keeps up. Then every page counts, and a commit
- * pays only for a task that has waited. */
+/* A turn of `took_ns` has ended, in which the task dirtied `pages`. `is_strict`: a real-time
+ * thread was late; large epochs delay it even if the cluster keeps up. Then every page counts, and
+ * a commit pays only for a task that has waited. */
 void dirtying_charge(struct dirtying *task, uint32_t pages, uint64_t took_ns,
                      const struct abi_backlog *backlog, bool is_strict);
 /* Before the task continues. `is_contended`: others need short epochs. */

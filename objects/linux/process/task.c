@@ -100,10 +100,12 @@ void task_enter(struct thread *thread)
         return;
     lending_enter(task);
     entered_ns = abi_clock();
-    if (thread->priority != 0)
+    if (thread->priority != 0) {
+        throttle_begin_realtime_turn(task, entered_ns);
         turns_begin(thread, entered_ns, realtime_slice_ns(task));
-    else
+    } else {
         turns_begin(thread, entered_ns, throttle_is_paced(task) ? TURN_BRIEF_NS : ABI_NEVER);
+    }
     space_enter(task->process->space);
     task_load_bases(task);
 }

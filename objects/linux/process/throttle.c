@@ -11,6 +11,7 @@
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/turns.h"
+#include "objects/linux/time/due.h"
 
 /* Charging costs a call for each turn. So only this many are charged after a turn that was long,
  * as one is in which the world blocks, or that left a debt. */
@@ -19,6 +20,10 @@
 #define CONTENDED_NS 500000000ull /* after a request: its client will probably send another */
 #define REPORTED_NS 2000000000ull /* after a wait: `status` names the process */
 #define REQUEST_BYTES_MAX 1200u   /* a longer frame is part of a transfer */
+/* A real-time thread is late by more than this part of its sleep, and more than a tick's jitter. */
+#define LATE_PARTS 4
+#define LATE_NS_MIN 1000000ull
+#define STRICT_NS 3000000000ull /* after that */
 #define PAUSE_COMMITS 2
 #define PAUSE_NS_MAX 200000000ull /* a longer commit was a failover */
 /* Epochs stay small for one to two of these: after a real-time thread, and a paced writer. */
@@ -30,7 +35,7 @@ struct throttle_task {
     bool is_held;
     bool is_excused;    /* from the rest of this wait */
     uint32_t delta_kib; /* ABI_CALL_DELTA_KIB when its batch began */
-    uint64_t reserved;
+    uint64_t slept_ns;  /* when it blocked as a real-time thread; 0: it has not */
 };
 
 struct throttle {
@@ -38,10 +43,11 @@ struct throttle {
     struct abi_backlog backlog;                     /* after the last of them, */
     uint64_t resumed;                               /* ... and abi_info's count then */
     uint64_t contended_until_ns, reported_until_ns; /* 0: over */
-    uint64_t control_until_ns;                      /* contended by a real-time thread */
+    uint64_t control_until_ns;                      /* strict, for a late real-time thread */
     struct abi_throttled last;
     uint64_t has_request; /* one has come in since a bulk reader last made way */
-    uint64_t reserved[3];
+    uint64_t timer_ns;    /* the first expiry of any timer, as this round began */
+    uint64_t reserved[2];
     struct throttle_task tasks[THREADS_PROGRAM_STATIC];
 };
 
@@ -95,7 +101,10 @@ void throttle_poll(uint64_t now_ns)
 {
     struct throttle *all = &STATE(throttle);
     keep_epochs_small(0, 1); /* a time in the past: they may grow */
-    if ((all->turns_left > 0 || all->reported_until_ns != 0) && request_waits())
+    if (threads_have_realtime())
+        all->timer_ns = dues_next_ns();
+    if ((all->turns_left > 0 || all->reported_until_ns != 0) &&
+        all->contended_until_ns < now_ns + CONTENDED_NS && request_waits())
         all->contended_until_ns = now_ns + CONTENDED_NS;
     if (!all->has_request && paging_is_active() && request_waits())
         all->has_request = true;
@@ -161,6 +170,18 @@ static bool sample(struct throttle *all, uint32_t *pages)
     return true;
 }
 
+/* Any timer may be the one that woke it. Without recent long turns, no writer is to blame. */
+void throttle_begin_realtime_turn(const struct task *task, uint64_t now_ns)
+{
+    struct throttle *all = &STATE(throttle);
+    const uint64_t slept_ns = entry_of(task)->slept_ns, deadline_ns = task->thread->deadline_ns;
+    const uint64_t due_ns = deadline_ns < all->timer_ns ? deadline_ns : all->timer_ns;
+    if (all->turns_left == 0 || slept_ns == 0 || due_ns <= slept_ns || due_ns >= now_ns)
+        return;
+    if (now_ns - due_ns > LATE_NS_MIN && now_ns - due_ns > (due_ns - slept_ns) / LATE_PARTS)
+        all->control_until_ns = all->contended_until_ns = now_ns + STRICT_NS;
+}
+
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns)
 {
     struct throttle *all = &STATE(throttle);
@@ -172,6 +193,8 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
     const bool is_realtime =
         task->thread->priority != 0 && realtime_base_priority(task->thread) != 0;
     uint32_t pages;
+    if (is_realtime || entry->slept_ns != 0)
+        entry->slept_ns = is_realtime && sleeps ? now_ns : 0;
     if (is_realtime || throttle_is_paced(task))
         keep_epochs_small(now_ns, is_realtime ? CONTROL_SMALL_NS : PACED_SMALL_NS);
     if (awaits_lock && all->reported_until_ns != 0)
@@ -184,7 +207,6 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
         return;
     }
     if (is_realtime) {
-        all->control_until_ns = all->contended_until_ns = now_ns + CONTENDED_NS;
         entry->dirtying = (struct dirtying){0};
     } else {
         /* Of a longer turn, the world may have been blocked for most. */
@@ -223,7 +245,7 @@ static bool may_wait(const struct task *task)
 }
 
 /* The kernel's work on an epoch comes before the world, and so before a real-time thread. So
- * beside one, the writer leaves the node idle for most of the time. */
+ * beside a late one, the writer leaves the node idle for most of the time. */
 static void pause_for_control(const struct task *task, uint64_t held_since_ns)
 {
     const uint64_t now_ns = abi_clock(), pause_ns = (now_ns - held_since_ns) * PAUSE_COMMITS;

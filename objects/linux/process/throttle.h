@@ -1,9 +1,10 @@
 /* Write throttling: a heavy writer (dirtying.h) waits for commits, so that the whole world does not
  * block on a full epoch, and replies do not queue behind its pages.
  *
- * - While requests arrive or a real-time thread runs, it writes one small batch for each commit.
- *   The kernel is then asked to keep epochs small.
- * - Otherwise it waits only while the pipeline has enough work, and its epochs stay large.
+ * - While requests arrive, and for some seconds after a real-time thread has woken late, it writes
+ *   one small batch for each commit.
+ * - Otherwise it waits only while the pipeline has enough work.
+ * - The kernel is asked to keep epochs small in the first case, and beside any real-time thread.
  * - It waits only where it would yield anyway. A signal or a live update ends the wait. So does a
  *   thread of its process that blocks on a futex, as the writer may hold that lock.
  * - Real-time threads never wait, and nothing does on a kernel without ABI_CALL_BACKLOG. */
@@ -27,6 +28,8 @@ uint64_t throttle_due_ns(uint64_t now_ns);
 bool throttle_is_paced(const struct task *task);
 /* The task makes system call `number`. Cheap. */
 void throttle_note_call(const struct task *task, uint64_t number);
+/* A task with a priority begins a turn. If it has woken late, throttling becomes strict. */
+void throttle_begin_realtime_turn(const struct task *task, uint64_t now_ns);
 /* Charges the turn's pages. While all turns are short it makes no call and writes nothing. */
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns);
 /* Charges the pages that it has dirtied on another core. */
