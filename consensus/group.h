@@ -107,6 +107,14 @@ void group_stand_late(struct group *group, bool stands_late);
 /* What a flush and a round trip take in this cluster, as measured; 0: unknown. A vote and a
  * transfer of the leadership get that much more time. Failure detection does not. */
 void group_expect_delays(struct group *group, uint64_t flush_ns, uint64_t round_trip_ns);
+/* Are all nodes dedicated (consensus/timers.h)? Call it before each group_tick. */
+void group_set_dedicated(struct group *group, bool is_dedicated);
+/* After what silence this node stands as a follower; whether late heartbeats have lengthened that. */
+struct group_timeout {
+    uint32_t ms;
+    bool is_late;
+};
+struct group_timeout group_timeout(const struct group *group);
 /* This node must not run the world: as with a missing image, but it may last. If it is elected all the same, the caller hands the leadership on. */
 void group_cannot_lead(struct group *group, bool cannot);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);

@@ -66,7 +66,8 @@ static void set_timeouts(struct group *group)
     struct raft *raft = &group->raft;
     enum election_pace pace = group->election.pace;
     uint32_t timeout_ms = choose_timeout_ms(group);
-    raft_set_election_timeout(raft, pace == ELECTION_ASKING ? GROUP_ASK_MS : timeout_ms);
+    const uint32_t ask_ms = group->timers.is_dedicated ? GROUP_DEDICATED_ASK_MS : GROUP_ASK_MS;
+    raft_set_election_timeout(raft, pace == ELECTION_ASKING ? ask_ms : timeout_ms);
     if (pace != ELECTION_FOLLOWING) {
         return;
     }
@@ -216,6 +217,18 @@ void group_expect_delays(struct group *group, uint64_t flush_ns, uint64_t round_
     if (group_is_leader(group)) {
         set_timeouts(group);
     }
+}
+
+void group_set_dedicated(struct group *group, bool is_dedicated)
+{
+    group->timers.is_dedicated = is_dedicated;
+}
+
+struct group_timeout group_timeout(const struct group *group)
+{
+    const struct timers *timers = &group->timers;
+    return (struct group_timeout){timers_election_ms(timers, group->awake.now_ns),
+                                  timers_are_late(timers, group->awake.now_ns)};
 }
 
 bool group_election_yields(const struct group *group)

@@ -293,6 +293,11 @@ static enum status send_front(struct group *group, unsigned node)
     if (status == STATUS_FULL) {
         return STATUS_BUSY;
     }
+    if (count > 0 && group->timers.is_dedicated) {
+        /* The follower now expects fast heartbeats, also after a barrier or old entries. Its
+         * timeout is shorter than the idle interval. */
+        timers_worked(&group->timers, group->awake.now_ns);
+    }
     peer->beat_ns = group_now_ns(group) + group->raft.heartbeat_timeout * 1000000ull;
     if (waits) {
         return STATUS_BUSY;

@@ -73,6 +73,7 @@ enum {
     GROUP_HOST_LAG_ENTRIES = 260,
     /* Who asks whether it would be elected, and is refused, asks again after one to two of these. */
     GROUP_ASK_MS = 15,
+    GROUP_DEDICATED_ASK_MS = 5, /* consensus/timers.h */
     /* A vote takes the candidate's flush and the voter's, one of them often behind another. */
     GROUP_VOTE_FLUSHES = 3,
     /* After failed terms the timeout doubles until it exceeds this: enough for disks that are too

@@ -53,6 +53,7 @@ enum {
     CAPABILITY_OUTAGES = 1u << 28,     /* understands NODE_MESSAGE_AVAILABLE */
     CAPABILITY_ROSTER = 1u << 29,      /* stores and follows rosters (include/roster.h) */
     CAPABILITY_FRAMES = 1u << 9,       /* understands NODE_MESSAGE_FRAME */
+    CAPABILITY_DEDICATED = 1u << 10,   /* its machine is dedicated (include/machine.h) */
 };
 #define CAPABILITIES_OWN                                                \
     ((uint32_t)CAPABILITY_RELEASES | (uint32_t)CAPABILITY_DISK_HEALTH | \

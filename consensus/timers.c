@@ -19,6 +19,11 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
 static uint64_t peak_ns(const struct timers_peak *peak, uint64_t half_life_ms, uint64_t now_ns)
 {
     uint64_t age_ms = (now_ns - peak->at_ns) / MS_NS;
@@ -43,6 +48,15 @@ static void note(struct timers *timers, uint64_t now_ns, uint64_t delay_ns, bool
     }
 }
 
+/* Before `note`, so that a delay does not repeat itself. */
+static void note_repetition(struct timers *timers, uint64_t now_ns, uint64_t delay_ns)
+{
+    uint64_t twice_ns = smaller(delay_ns, peak_ns(&timers->lasting, TIMERS_MEMORY_MS, now_ns));
+    if (twice_ns >= peak_ns(&timers->repeated, TIMERS_MEMORY_MS, now_ns)) {
+        timers->repeated = (struct timers_peak){twice_ns, now_ns};
+    }
+}
+
 static bool has_learned(const struct timers *timers, uint64_t now_ns)
 {
     return timers->learn_until_ns != 0 && now_ns >= timers->learn_until_ns;
@@ -60,7 +74,9 @@ void timers_voted(struct timers *timers)
 
 void timers_transferred(struct timers *timers, uint64_t now_ns)
 {
-    timers->patient_until_ns = now_ns + TIMERS_TRANSFER_MS * MS_NS;
+    if (!timers->is_dedicated) {
+        timers->patient_until_ns = now_ns + TIMERS_TRANSFER_MS * MS_NS;
+    }
 }
 
 void timers_catching_up(struct timers *timers, uint64_t now_ns)
@@ -89,7 +105,9 @@ void timers_heard(struct timers *timers, uint64_t now_ns, bool another)
         uint64_t beat_ns = timers_heartbeat_ms(timers, now_ns, false) * MS_NS;
         uint64_t interval_ns = now_ns - timers->heard_ns;
         bool lasts = has_learned(timers, now_ns) && now_ns >= timers->settled_ns;
-        note(timers, now_ns, interval_ns > beat_ns ? interval_ns - beat_ns : 0, lasts);
+        uint64_t delay_ns = interval_ns > beat_ns ? interval_ns - beat_ns : 0;
+        note_repetition(timers, now_ns, lasts ? delay_ns : 0);
+        note(timers, now_ns, delay_ns, lasts);
     }
     timers->heard_ns = now_ns;
 }
@@ -104,7 +122,9 @@ void timers_silent(struct timers *timers, uint64_t now_ns)
 void timers_former_leader_lives(struct timers *timers, uint64_t now_ns)
 {
     if (timers->silence_ns != 0 && now_ns - timers->silence_at_ns <= LATE_MS_MAX * MS_NS) {
-        note(timers, now_ns, 2 * (timers->silence_ns + now_ns - timers->silence_at_ns), true);
+        uint64_t silence_ns = timers->silence_ns + now_ns - timers->silence_at_ns;
+        note_repetition(timers, now_ns, silence_ns);
+        note(timers, now_ns, 2 * silence_ns, true);
     }
     timers->silence_ns = 0;
 }
@@ -113,7 +133,36 @@ uint32_t timers_heartbeat_ms(const struct timers *timers, uint64_t now_ns, bool 
 {
     uint64_t quiet_ms = leader ? TIMERS_QUIET_MS_LEADER : TIMERS_QUIET_MS_FOLLOWER;
     bool quiet = timers->worked_ns == 0 || now_ns - timers->worked_ns >= quiet_ms * MS_NS;
-    return timers->adapts && !quiet ? TIMERS_HEARTBEAT_MS : timers->heartbeat_ms;
+    if (!timers->adapts || quiet) {
+        return timers->heartbeat_ms;
+    }
+    return timers->is_dedicated ? TIMERS_DEDICATED_HEARTBEAT_MS : TIMERS_HEARTBEAT_MS;
+}
+
+static uint64_t stall_ms(const struct timers *timers)
+{
+    return timers->is_dedicated ? TIMERS_DEDICATED_STALL_MS : TIMERS_STALL_MS;
+}
+
+static uint32_t measured_timeout_ms(const struct timers *timers, uint64_t now_ns)
+{
+    uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
+    uint64_t recent_ms = peak_ns(&timers->recent, TIMERS_RECENT_MS, now_ns) / MS_NS;
+    uint64_t lasting_ms = peak_ns(&timers->lasting, TIMERS_MEMORY_MS, now_ns) / MS_NS;
+    uint64_t wanted_ms =
+        larger(beat_ms + stall_ms(timers) + 2 * recent_ms, 2 * (beat_ms + lasting_ms));
+    if (timers->is_dedicated) {
+        uint64_t repeated_ms = peak_ns(&timers->repeated, TIMERS_MEMORY_MS, now_ns) / MS_NS;
+        wanted_ms = smaller(wanted_ms, larger(TIMERS_CAP_MS, 2 * (beat_ms + repeated_ms)));
+    }
+    return (uint32_t)smaller(wanted_ms, timers->election_ms);
+}
+
+/* The timeout without any delay. */
+static uint32_t calm_timeout_ms(const struct timers *timers, uint64_t now_ns)
+{
+    uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
+    return (uint32_t)larger(beat_ms + stall_ms(timers), 2 * beat_ms);
 }
 
 uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns)
@@ -121,12 +170,7 @@ uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns)
     if (!timers->adapts || !has_learned(timers, now_ns) || now_ns < timers->patient_until_ns) {
         return timers->election_ms;
     }
-    uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
-    uint64_t recent_ms = peak_ns(&timers->recent, TIMERS_RECENT_MS, now_ns) / MS_NS;
-    uint64_t lasting_ms = peak_ns(&timers->lasting, TIMERS_MEMORY_MS, now_ns) / MS_NS;
-    uint64_t wanted_ms =
-        larger(beat_ms + TIMERS_STALL_MS + 2 * recent_ms, 2 * (beat_ms + lasting_ms));
-    return wanted_ms < timers->election_ms ? (uint32_t)wanted_ms : timers->election_ms;
+    return measured_timeout_ms(timers, now_ns);
 }
 
 uint32_t timers_support_ms(const struct timers *timers, uint64_t now_ns)
@@ -134,6 +178,15 @@ uint32_t timers_support_ms(const struct timers *timers, uint64_t now_ns)
     if (!is_newcomer(timers, now_ns)) {
         return timers_election_ms(timers, now_ns);
     }
+    if (timers->is_dedicated) {
+        return calm_timeout_ms(timers, now_ns);
+    }
     uint64_t beat_ms = timers_heartbeat_ms(timers, now_ns, false);
     return (uint32_t)larger(TIMERS_ELECTION_MS_MIN, 2 * beat_ms);
+}
+
+bool timers_are_late(const struct timers *timers, uint64_t now_ns)
+{
+    return timers->adapts && has_learned(timers, now_ns) &&
+           measured_timeout_ms(timers, now_ns) > calm_timeout_ms(timers, now_ns) + stall_ms(timers);
 }

@@ -16,6 +16,10 @@
  * detects that itself; followers do so first, to avoid false timeouts.
  * Timers that the user has set do not adapt (boot_config_adapts).
  *
+ * Those values allow for an emulator or a shared host. If all nodes are *dedicated*
+ * (include/machine.h), the interval and the stall are shorter, a transfer gets no patience, and the
+ * timeout exceeds TIMERS_CAP_MS only for a delay that has occurred twice.
+ *
  * Times come from a clock that pauses while this node is stalled (consensus/awake.h). Safety never
  * depends on a timer. */
 #ifndef EIDOLON_CONSENSUS_TIMERS_H
@@ -47,6 +51,11 @@ enum {
     TIMERS_SETTLE_MS = 1000,
     /* The target of a transfer may first have to apply its log, and then runs cold code. */
     TIMERS_TRANSFER_MS = 5000,
+    /* Replace TIMERS_HEARTBEAT_MS and TIMERS_STALL_MS on dedicated nodes. */
+    TIMERS_DEDICATED_HEARTBEAT_MS = 10,
+    TIMERS_DEDICATED_STALL_MS = 15,
+    /* With the election, this stays below Linux's shortest retransmission timeout of 200 ms. */
+    TIMERS_CAP_MS = 150,
 };
 
 /* The longest heartbeat delay. It decays from `at_ns` on. */
@@ -56,6 +65,7 @@ struct timers_peak {
 
 struct timers {
     bool adapts;
+    bool is_dedicated;                  /* all nodes are; it may change at any time */
     bool cold_start;                    /* this node voted before it had heard any leader */
     uint32_t heartbeat_ms, election_ms; /* configured */
     uint64_t learn_until_ns;            /* 0: nothing was heard yet */
@@ -64,6 +74,7 @@ struct timers {
     uint64_t settled_ns;                /* the leader has warmed up */
     uint64_t patient_until_ns;          /* after a transfer */
     struct timers_peak recent, lasting;
+    struct timers_peak repeated;        /* the longest lasting delay that has occurred twice */
     uint64_t silence_ns, silence_at_ns; /* the silence that deposed a leader; 0: none */
 };
 
@@ -88,5 +99,7 @@ uint32_t timers_heartbeat_ms(const struct timers *timers, uint64_t now_ns, bool 
 /* The timeouts after which this node becomes a candidate, and supports another candidate. */
 uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns);
 uint32_t timers_support_ms(const struct timers *timers, uint64_t now_ns);
+/* Have measured delays lengthened the election timeout by more than an allowed stall? */
+bool timers_are_late(const struct timers *timers, uint64_t now_ns);
 
 #endif

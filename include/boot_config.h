@@ -61,6 +61,9 @@ struct boot_config {
 #define BOOT_CONFIG_HEARTBEAT_MS 50u
 #define BOOT_CONFIG_ELECTION_TIMEOUT_MS 200u
 
+/* On the kernel's command line: the node competes for its host's cores, and may stall. */
+#define BOOT_SHARED_HOST "host=shared"
+
 /* May the nodes use faster timers where what they measure allows it (consensus/timers.h)? Not where somebody has set them. */
 static inline bool boot_config_adapts(const struct boot_config *config)
 {

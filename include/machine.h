@@ -175,6 +175,7 @@ struct machine {
     const char *lacks_for_programs;
     bool lacks_cpu_v3; /* some of the instructions of x86-64-v3, which ABI_VERSION_AVX needs */
     const char *accelerator; /* as in include/management.h; NULL: unknown */
+    bool is_dedicated;       /* not emulated, and not known to share its cores: it rarely stalls */
 
     /* A frame has passed the gate: put it on the wire. The machine may drop it if its own queue is full, as a wire may. */
     void (*world_frame_send)(void *context, const void *frame, size_t bytes);

@@ -210,6 +210,9 @@
  *                 (of a node on a host; since release 0.13) include/vlan.h
  *   machine accelerator kvm|tcg|other|none
  *                 (since release 0.14.2) by CPUID; other: another hypervisor; none: bare metal
+ *   timers election_ms N cause none|late|host|peer|fixed
+ *                 (since release 0.16) its timeout as a follower, and why that is longer than on
+ *                 calm, dedicated nodes (docs/replication.md)
  *   cores configured N online N
  *                 (only if several are configured; since release 0.14)
  *   throttled pid N name NAME

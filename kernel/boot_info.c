@@ -124,6 +124,10 @@ static enum status read_pvh(const struct start_info *reported, struct boot_info 
     if (reported->acpi_root != 0 && root != NULL) {
         memcpy(info->acpi_root, root, sizeof info->acpi_root);
     }
+    const char *line = reported_at(reported->command_line, sizeof info->command_line);
+    if (reported->command_line != 0 && line != NULL) {
+        memcpy(info->command_line, line, sizeof info->command_line - 1);
+    }
     return STATUS_OK;
 }
 

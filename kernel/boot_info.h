@@ -36,7 +36,7 @@ struct boot_info {
     uint8_t acpi_root[ACPI_ROOT_BYTES]; /* the RSDP; zeros: none */
     uint64_t efi_system_table;          /* physical; 0: booted by BIOS or PVH */
     struct display_mode display;
-    char command_line[BOOT_COMMAND_LINE_BYTES]; /* from Multiboot2; cut to fit */
+    char command_line[BOOT_COMMAND_LINE_BYTES]; /* cut to fit */
 };
 
 /* Add usable RAM, merging adjacent and overlapping ranges. Empty ranges are ignored, and the

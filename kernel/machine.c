@@ -1,5 +1,7 @@
 #include "kernel/machine.h"
 
+#include <string.h>
+
 #include "drivers/disk/disk.h"
 #include "drivers/net/links.h"
 #include "drivers/net/net.h"
@@ -7,6 +9,7 @@
 #include "drivers/net/world_port.h"
 #include "drivers/processor.h"
 #include "drivers/timer.h"
+#include "kernel/boot_info.h"
 #include "kernel/console.h"
 #include "kernel/epitaph.h"
 #include "kernel/log.h"
@@ -232,6 +235,8 @@ struct machine *machine_init(const struct boot_config *boot)
     machine.lacks_for_programs = user_lacks_for_programs();
     machine.lacks_cpu_v3 = !user_has_cpu_v3();
     machine.accelerator = find_accelerator();
+    machine.is_dedicated =
+        !processor_is_emulated() && strstr(boot_info_command_line(), BOOT_SHARED_HOST) == NULL;
     choose_world(&machine, boot->world_program);
     return &machine;
 }

@@ -135,6 +135,9 @@ static void print_all(void)
                "another QEMU for them; without KVM, any but the patched one that comes with "
                "Eidolon can compute wrong results",
                NULL);
+    print_item("EIDOLON_SHARED_HOST", NULL,
+               "1 or 0: whether they compete for this machine's cores, and need longer timers",
+               NULL);
 }
 
 /* List the commands whose first word is `name`, after `heading`. False: there are none. */

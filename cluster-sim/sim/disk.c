@@ -256,7 +256,7 @@ static enum status submit(void *context, struct block_request *request)
     uint64_t delay = request->operation == BLOCK_FLUSH ? 100000 + sim_below(sim, 400000) : 20000 + sim_below(sim, 200000);
     if (node->disk.slow_until_ns > sim->now_ns) {
         delay *= SLOW_FACTOR;
-    } else if (sim_chance(sim, 1)) {
+    } else if (!sim->has_steady_disks && sim_chance(sim, 1)) {
         delay *= 50;
     }
     if (request->operation == BLOCK_READ) {

@@ -35,7 +35,7 @@ bool sim_all_are_voters(struct sim *sim)
     return script_world_runs(sim);
 }
 
-static void insert_sorted(struct sim_pauses *pauses, unsigned ms)
+void sim_pauses_add(struct sim_pauses *pauses, unsigned ms)
 {
     unsigned at = pauses->count++;
     for (; at > 0 && pauses->ms[at - 1] > ms; at--) {
@@ -60,8 +60,8 @@ static void measure(struct sim *sim, enum sim_failover_case which)
         return;
     }
     sim_crash(sim_host(sim), REBOOT_MS * SIM_MS);
-    insert_sorted(&sim->pauses[which],
-                  script_await(sim, script_world_runs, WAIT_MS_MAX, "the world runs"));
+    sim_pauses_add(&sim->pauses[which],
+                   script_await(sim, script_world_runs, WAIT_MS_MAX, "the world runs"));
     if (sim->failed == 0) {
         sim_stall_cold(sim_host(sim));
     }

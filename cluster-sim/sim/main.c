@@ -25,7 +25,7 @@ static const struct scenario {
     uint64_t interval_ms;
     unsigned pause_ms;
     bool heavy, late_rot, programs, moments, defects, rosters;
-    bool discards;
+    bool discards, is_dedicated;
     bool plain; /* what a user's node would write: see struct sim */
     void (*script)(struct sim *sim); /* injects its own faults; NULL: none */
     void (*prepare)(struct sim *sim); /* see struct sim */
@@ -54,6 +54,12 @@ static const struct scenario {
     {.name = "bad-moments", .faults = "rot,lying-flush,disk-error,full-disk,hung-disk,crash,loss", .interval_ms = 2500, .pause_ms = 300, .moments = true},
     {.name = "failover", .faults = "none", .pause_ms = 1000, .script = sim_failover_run},
     {.name = "stalls", .faults = "none", .pause_ms = 1000, .script = sim_stalls_run},
+    {.name = "pauses", .faults = "none", .pause_ms = 300, .is_dedicated = true,
+     .script = sim_pauses_run},
+    {.name = "short-stalls", .faults = "none", .pause_ms = 6000, .is_dedicated = true,
+     .script = sim_short_stalls_run},
+    {.name = "long-stalls", .faults = "none", .pause_ms = 1000, .is_dedicated = true,
+     .script = sim_long_stalls_run},
     {.name = "handovers", .faults = "none", .pause_ms = 5, .script = sim_handovers_run},
     {.name = "slow", .faults = "none", .pause_ms = 5000, .script = sim_slow_run},
     {.name = "placement", .faults = "none", .pause_ms = 10000, .script = sim_placement_run,
@@ -113,7 +119,7 @@ static const struct scenario {
 
 struct options {
     unsigned nodes, faults, jobs;
-    bool verbose, small_pools;
+    bool verbose, small_pools, is_dedicated;
     uint64_t first, last, seconds;
     const struct scenario *scenario;
     const char *trace, *fault_list;  /* NULL: not given */
@@ -125,9 +131,10 @@ static char replay[300];
 static void print_usage(FILE *to)
 {
     fprintf(to, "usage: eidolon-sim [--nodes 1|3|5] [--seed S | --seeds A..B] [--minutes M | --seconds T] [--scenario NAME]\n"
-                "                   [--pools small] [--faults LIST] [--trace FILE] [--jobs J]\n"
+                "                   [--pools small] [--hosts dedicated] [--faults LIST] [--trace FILE] [--jobs J]\n"
                 "       eidolon-sim --version\n"
                 "M is 1 to %d, J 1 to %d; --pools small: the world exceeds the nodes' memory in any scenario\n"
+                "--hosts dedicated: the nodes use the short timers in any scenario\n"
                 "scenarios:", MINUTES_MAX, JOBS_MAX);
     for (size_t i = 0; i < sizeof scenarios / sizeof scenarios[0]; i++) {
         fprintf(to, " %s", scenarios[i].name);
@@ -325,8 +332,9 @@ static int run_seed(const struct options *options, uint64_t seed)
 {
     double started = cpu_seconds();
     const struct scenario *scenario = options->scenario;
-    int at = snprintf(replay, sizeof replay, "build/eidolon-sim --nodes %u --seed %llu --seconds %llu --scenario %s%s", options->nodes,
-                      (unsigned long long)seed, (unsigned long long)options->seconds, scenario->name, options->small_pools ? " --pools small" : "");
+    int at = snprintf(replay, sizeof replay, "build/eidolon-sim --nodes %u --seed %llu --seconds %llu --scenario %s%s%s", options->nodes,
+                      (unsigned long long)seed, (unsigned long long)options->seconds, scenario->name, options->small_pools ? " --pools small" : "",
+                      options->is_dedicated ? " --hosts dedicated" : "");
     if (options->fault_list != NULL) {
         snprintf(replay + at, sizeof replay - (size_t)at, " --faults %s", options->fault_list);
     }
@@ -340,6 +348,7 @@ static int run_seed(const struct options *options, uint64_t seed)
     sim.defects = scenario->defects;
     sim.rosters.are_used = scenario->rosters;
     sim.plain = scenario->plain;
+    sim.is_dedicated = scenario->is_dedicated || options->is_dedicated;
     sim.discards = scenario->discards;
     sim.moments = scenario->moments;
     sim.prepare = scenario->prepare == NULL && options->small_pools ? sim_roaming_prepare : scenario->prepare;
@@ -466,6 +475,10 @@ static bool parse_option(struct options *options, const char *name, const char *
     if (strcmp(name, "--pools") == 0) {
         options->small_pools = true;
         return strcmp(value, "small") == 0;
+    }
+    if (strcmp(name, "--hosts") == 0) {
+        options->is_dedicated = true;
+        return strcmp(value, "dedicated") == 0;
     }
     if (strcmp(name, "--trace") == 0) {
         options->trace = value;

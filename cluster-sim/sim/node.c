@@ -252,6 +252,7 @@ void sim_boot(struct sim_node *node)
         .log = node_log_line,
         .restart = node_restart_asked,
         .reserve = node_reserve,
+        .is_dedicated = sim->is_dedicated,
         .world_elf = sim_world_elf(node->sim),
         .world_elf_bytes = sim_world_elf_bytes(),
     };

@@ -33,6 +33,7 @@ void sim_placement_run(struct sim *sim);
 void sim_bad_memory_prepare(struct sim *sim);
 void sim_bad_memory_run(struct sim *sim);
 void sim_handovers_run(struct sim *sim);
+void sim_pauses_run(struct sim *sim);
 void sim_slow_run(struct sim *sim);
 void sim_aged_prepare(struct sim *sim);
 void sim_aged_run(struct sim *sim);

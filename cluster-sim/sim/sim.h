@@ -286,6 +286,8 @@ struct sim {
     uint64_t uptime_ns;              /* of all machines when it begins; 0: by the seed */
     uint64_t fault_interval_ms;      /* mean */
     unsigned pause_ms;               /* between bursts of a client, at most */
+    bool is_dedicated;               /* all machines are (include/machine.h) */
+    bool has_steady_disks;           /* no request is slow by chance, which could move the world */
     bool heavy;                      /* requests change much memory */
     bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
     bool has_hot_pages;              /* the world has the ABI that allows them */
@@ -511,6 +513,8 @@ void sim_half_dead_start(struct sim *sim);
 /* -- failover.c -- */
 /* The world runs, and all nodes are undamaged voters that have applied all. */
 bool sim_all_are_voters(struct sim *sim);
+/* `pauses` must have room. */
+void sim_pauses_add(struct sim_pauses *pauses, unsigned ms);
 void sim_failover_run(struct sim *sim);
 void sim_failover_print(const struct sim *sim);
 
@@ -520,6 +524,8 @@ void sim_stalls_start(struct sim *sim);
 /* The node stalls once, soon: its emulator translates code that runs for the first time. */
 void sim_stall_cold(struct sim_node *node);
 void sim_stalls_run(struct sim *sim);
+void sim_short_stalls_run(struct sim *sim);
+void sim_long_stalls_run(struct sim *sim);
 
 /* -- damage.c: faults that make a disk forget -- */
 void sim_damage(struct sim *sim, enum sim_fault kind);

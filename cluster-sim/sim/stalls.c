@@ -1,7 +1,10 @@
 /* Scheduling gaps: a node's machine does not run it for some milliseconds.
  *
- * In the scenario `stalls` a quiet machine suddenly becomes overloaded. No election may follow. */
-#include "cluster-sim/sim/sim.h"
+ * In the scenario `stalls` a quiet machine suddenly becomes overloaded. No election may follow.
+ * `short-stalls` and `long-stalls` test the timers of dedicated nodes. */
+#include <stdio.h>
+
+#include "cluster-sim/sim/script.h"
 
 enum {
     STALL_MS_MIN = 10,
@@ -16,6 +19,12 @@ enum {
     OVERLOAD_AFTER_MS = 10000,
     /* A long stall is tolerated only after shorter ones (consensus/timers.h). */
     LONG_AFTER_MS = OVERLOAD_AFTER_MS + 5000,
+    SHORT_STALL_MS_MAX = 10,
+    SHORT_INTERVAL_MS = 500, /* mean, for each node */
+    /* Beyond TIMERS_CAP_MS, and below the configured timeout. */
+    REPEATED_STALL_MS = 170,
+    REPEATED_INTERVAL_MS = 2000,
+    REPEATED_STALLS_TO_LEARN = 4,
 };
 
 static void stall(struct sim *sim, void *node, uint64_t ms_max)
@@ -67,5 +76,54 @@ void sim_stalls_run(struct sim *sim)
     if (sim->term_newest != term) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_HEARD, "HEARD %llu elections without a fault",
                  (unsigned long long)(sim->term_newest - term));
+    }
+}
+
+static void stall_briefly(struct sim *sim, void *node, uint64_t unused)
+{
+    if (!sim->healed) {
+        sim_hold(node, (1 + sim_below(sim, SHORT_STALL_MS_MAX)) * SIM_MS);
+        sim_at(sim, SHORT_STALL_MS_MAX * SIM_MS + sim_below(sim, 2 * SIM_MS * SHORT_INTERVAL_MS),
+               stall_briefly, node, unused);
+    }
+}
+
+void sim_short_stalls_run(struct sim *sim)
+{
+    sim->has_steady_disks = true;
+    script_await_health(sim);
+    for (unsigned i = 1; i <= sim->node_count; i++) {
+        stall_briefly(sim, &sim->nodes[i], 0);
+    }
+    script_expect_moves(sim, 0, sim->end_ns / SIM_MS, "short stalls cause no election");
+}
+
+static void stall_leader(struct sim *sim)
+{
+    sim_clients_rouse(sim, 100);
+    script_pass_ms(sim, REPEATED_INTERVAL_MS / 2);
+    sim_hold(script_leader(sim), REPEATED_STALL_MS * SIM_MS);
+    script_pass_ms(sim, REPEATED_INTERVAL_MS / 2);
+}
+
+void sim_long_stalls_run(struct sim *sim)
+{
+    sim->has_steady_disks = true;
+    script_await_health(sim);
+    script_pass_ms(sim, OVERLOAD_AFTER_MS);
+    script_expect_status(script_next_to(script_leader(sim)), "cause none");
+    const uint64_t first_term = sim->term_newest;
+    for (unsigned i = 0; i < REPEATED_STALLS_TO_LEARN; i++) {
+        stall_leader(sim);
+    }
+    const uint64_t term = sim->term_newest, end_ns = sim->now_ns + sim->end_ns;
+    printf("seed %llu: %llu elections before the timers had adapted\n",
+           (unsigned long long)sim->seed, (unsigned long long)(term - first_term));
+    while (sim->failed == 0 && sim->now_ns < end_ns) {
+        stall_leader(sim);
+    }
+    script_require(sim, sim->term_newest == term, "a leader that keeps stalling stays");
+    if (sim->node_count > 1) {
+        script_expect_status(script_next_to(script_leader(sim)), "election_ms 200 cause late");
     }
 }

@@ -314,6 +314,7 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->release = release_hello_own();
     node->release.capabilities |=
         CAPABILITY_OUTAGES | CAPABILITY_RETENTION | CAPABILITY_DIGESTS | CAPABILITY_FRAMES;
+    node->release.capabilities |= machine->is_dedicated ? (uint32_t)CAPABILITY_DEDICATED : 0;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {
         node->release.capabilities |= CAPABILITY_AVX;
@@ -447,6 +448,7 @@ void node_tick(struct node *node)
         node->assembly_reads = false;
         group_offer_again(node->group);
     }
+    group_set_dedicated(node->group, node_all_are_dedicated(node));
     group_tick(node->group);
     if (node_takes_part(node)) {
         peers_tick(node->peers, node_now_ns(node));

@@ -193,6 +193,18 @@ static void report_vlan(const struct node *node, const struct node_answer *answe
     }
 }
 
+static void say_timers(const struct node *node, const struct node_answer *answer)
+{
+    const struct group_timeout timeout = group_timeout(node->group);
+    const char *cause = timeout.is_late ? "late" : "none";
+    if (!boot_config_adapts(node->boot)) {
+        cause = "fixed";
+    } else if (!node_all_are_dedicated(node)) {
+        cause = node->machine->is_dedicated ? "peer" : "host";
+    }
+    node_say(answer, "timers election_ms %u cause %s", (unsigned)timeout.ms, cause);
+}
+
 static void report_machine(const struct node *node, const struct node_answer *answer)
 {
     if (node->machine->accelerator != NULL) {
@@ -339,6 +351,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
                  node->keys.uses_aegis ? "aegis" : "chacha");
         say_behind(node, answer, &group);
         say_time(node, answer);
+        say_timers(node, answer);
         say_peers(node, answer);
         node_conditions_say_status(node, answer);
     }

@@ -54,6 +54,12 @@ uint32_t node_common_capabilities(const struct node *node, enum absent_voter abs
     return common;
 }
 
+bool node_all_are_dedicated(const struct node *node)
+{
+    return node->machine->is_dedicated &&
+           (node_common_capabilities(node, ABSENT_AS_LAST_OR_ALL) & CAPABILITY_DEDICATED) != 0;
+}
+
 /* What outlasts a link. The rest was reset when that ended. */
 static void forget_peer(struct node *node, unsigned peer)
 {

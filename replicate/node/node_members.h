@@ -31,6 +31,8 @@ enum absent_voter {
 
 /* The capabilities (consensus/release_hello.h) that this node and all peers have. */
 uint32_t node_common_capabilities(const struct node *node, enum absent_voter absent);
+/* May the short timers of consensus/timers.h apply? */
+bool node_all_are_dedicated(const struct node *node);
 
 /* The roster has replaced `previous`, and the links of former holders have ended: forget them. */
 void node_members_changed(struct node *node, const struct roster_head *previous);

@@ -55,6 +55,7 @@ static bool take_option(const char *name, const char *value, struct texts *texts
         {"-m", "*", {texts->memory}},
         {"-kernel", "*", {to->kernel}},
         {"-initrd", "*", {to->boot_configuration}},
+        {"-append", "*", {to->command_line}},
         {"-chardev", "file,id=log,path=*,append=on", {to->log}},
         {"-chardev", "socket,id=management,path=*,server=on,wait=off", {to->management_socket}},
         {"-serial", "chardev:*", {texts->unused}},

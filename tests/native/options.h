@@ -12,6 +12,7 @@ struct options {
     uint64_t memory_mib, mtu;
     bool no_reboot, logs_to_stdout;
     char kernel[OPTIONS_TEXT_BYTES], boot_configuration[OPTIONS_TEXT_BYTES];
+    char command_line[OPTIONS_TEXT_BYTES];
     char log[OPTIONS_TEXT_BYTES], management_socket[OPTIONS_TEXT_BYTES];
     char disk[OPTIONS_TEXT_BYTES], nbd_socket[OPTIONS_TEXT_BYTES];
     char nic_socket[OPTIONS_TEXT_BYTES], tap[OPTIONS_TEXT_BYTES];

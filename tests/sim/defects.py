@@ -40,6 +40,11 @@ DEFECTS = [
         "    world->left_epoch = world->committed;\n    world->queue_count = 0;\n", "handovers:3:3"),
     own("move_drops_later_frames", "replicate/node/node_world.c",
         " || node_move_takes_frames(node)", "", "handovers:3:3"),
+    # -- the timers of dedicated nodes --
+    own("timeout_is_not_capped", "consensus/timers.c", "larger(TIMERS_CAP_MS, ", "larger(wanted_ms, ",
+        "pauses:3:1"),
+    own("cap_is_never_lifted", "consensus/timers.c", "2 * (beat_ms + repeated_ms)", "0 * repeated_ms",
+        "long-stalls:3:20"),
     # -- faults of memory, and reads that fail --
     own("shadow_is_not_verified", "replicate/world/image_capture.c",
         "image->is_damaged |= check != entry->check;", "(void)image, (void)check;", "bad-memory"),

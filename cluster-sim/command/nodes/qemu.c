@@ -167,9 +167,15 @@ static bool choose_kvm(const struct cluster *cluster, unsigned node, const char 
     return accel_choose_kvm(cluster, probe.words);
 }
 
-/* `netdev` has the id `network`. */
+static bool shares_host(bool is_crowded)
+{
+    const char *said = getenv("EIDOLON_SHARED_HOST");
+    return said != NULL && said[0] != 0 ? strcmp(said, "0") != 0 : is_crowded;
+}
+
+/* `netdev` has the id `network`. `is_crowded`: the nodes here have more cores than the host. */
 static int launch(const struct cluster *cluster, unsigned node, const char *qemu, bool kvm,
-                  const char *kernel, const char *netdev, unsigned mtu)
+                  const char *kernel, const char *netdev, unsigned mtu, bool is_crowded)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
@@ -197,6 +203,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
         "-chardev", management, "-serial", "chardev:management",
         "-drive", drive, "-device", "virtio-blk-pci,drive=disk,disable-legacy=on",
         "-netdev", netdev, "-device", card,
+        shares_host(is_crowded) ? "-append" : NULL, BOOT_SHARED_HOST,
         NULL,
     };
     struct command_line line;
@@ -295,8 +302,9 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
     node_path(card, node, guard_is_needed(NULL) ? GUARD_CARD_FILE : "net.sock");
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
     bool kvm = choose_kvm(cluster, node, qemu, kernel);
-    outcome = explain_launch(node, qemu,
-                             launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU));
+    const bool is_crowded = cores_of_all_nodes(cluster) > cores_of_this_machine();
+    outcome = explain_launch(
+        node, qemu, launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU, is_crowded));
     *for_all = outcome != OUTCOME_OK;
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, card) : outcome;
     if (!kvm) {
@@ -319,7 +327,7 @@ enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, co
     }
     bool kvm = choose_kvm(cluster, node, qemu, node_path(kernel, node, "kernel.elf"));
     outcome = explain_launch(node, qemu,
-                             launch(cluster, node, qemu, kvm, kernel, netdev, mtu));
+                             launch(cluster, node, qemu, kvm, kernel, netdev, mtu, false));
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;
     if (!kvm) {
         warn_of_defect(node, qemu);

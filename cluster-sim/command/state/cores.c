@@ -23,12 +23,18 @@ unsigned cores_of_this_machine(void)
     return sched_getaffinity(0, sizeof set, &set) == 0 ? (unsigned)CPU_COUNT(&set) : CPU_SETSIZE;
 }
 
-void cores_warn_local(const struct cluster *cluster)
+unsigned cores_of_all_nodes(const struct cluster *cluster)
 {
     unsigned total = 0;
     FOR_EACH_NODE (node, cluster->members) {
         total += cluster_node_cores(cluster, node);
     }
+    return total;
+}
+
+void cores_warn_local(const struct cluster *cluster)
+{
+    const unsigned total = cores_of_all_nodes(cluster);
     if (cluster->hosts.count == 0 && total > cluster_size(cluster) &&
         total > cores_of_this_machine()) {
         progress("warning: the nodes have %u cores in all, and this machine has %u; fewer --cores "

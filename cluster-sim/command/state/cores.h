@@ -11,6 +11,7 @@ MUST_CHECK enum outcome cores_parse(const struct arguments *arguments,
 
 /* The processors that this process may use. */
 unsigned cores_of_this_machine(void);
+unsigned cores_of_all_nodes(const struct cluster *cluster);
 
 /* Warn if nodes with several cores have more than their host: all nodes of a local cluster
  * together, or one node of a cluster on hosts. `host_cores` is 0 if unknown. */

@@ -113,6 +113,20 @@ static void print_releases(const struct cluster *cluster, const struct cluster_s
     printf("  or let all run %s, that of this command: %s upgrade %s\n", RELEASE_TEXT, name, shown);
 }
 
+static void print_timers(const struct cluster *cluster, const struct cluster_status *status)
+{
+    FOR_EACH_NODE (number, cluster->members) {
+        const struct node_status *node = &status->nodes[number];
+        const bool is_late = strcmp(node->timers_cause, "late") == 0;
+        if (number != status->host && (is_late || strcmp(node->timers_cause, "peer") == 0)) {
+            printf("timers: node %u waits %llu ms for a silent leader, because %s\n", number,
+                   (unsigned long long)node->election_timeout_ms,
+                   is_late ? "heartbeats were late; look for a busy host or a slow link"
+                           : "another node is emulated, shares its host or runs an older release");
+        }
+    }
+}
+
 static void print_accelerators(const struct cluster *cluster, const struct cluster_status *status)
 {
     unsigned count = 0;
@@ -187,6 +201,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     status_print_members(cluster, status);
     print_releases(cluster, status);
     print_accelerators(cluster, status);
+    print_timers(cluster, status);
     status_print_watchdogs(cluster, status);
     print_time(cluster, status);
     status_print_vlan(cluster, status);
@@ -228,6 +243,8 @@ static void print_node_json(const struct cluster *cluster, unsigned number, cons
     json_string_field("last_words", node->last_words, node->answered);
     json_string_field("release", node->release, node->answered);
     json_string_field("accelerator", node->accelerator, node->accelerator[0] != 0);
+    json_number_field("election_timeout_ms", node->election_timeout_ms, node->timers_cause[0] != 0);
+    json_string_field("timers_cause", node->timers_cause, node->timers_cause[0] != 0);
     status_print_member_json(cluster, number, node);
     status_print_kernel_json(&node->kernel);
     status_print_node_vlan_json(node);

@@ -28,6 +28,7 @@
 
 static PERSISTENT char module[BOOT_MODULE_BYTES_MAX];
 static PERSISTENT size_t module_bytes;
+static PERSISTENT char command_line[OPTIONS_TEXT_BYTES];
 
 uintptr_t __stack_chk_guard = 0x5d3a91c7e4b86f00;
 
@@ -39,6 +40,12 @@ void board_open(const struct options *options)
         module_bytes = (size_t)host_require(HOST(read, file, module, sizeof module), "read", path);
         HOST(close, file);
     }
+    memcpy(command_line, options->command_line, sizeof command_line);
+}
+
+const char *boot_info_command_line(void)
+{
+    return command_line;
 }
 
 enum status boot_info_module(enum boot_module which, const void **bytes, size_t *count)
@@ -90,7 +97,6 @@ const struct disk_kind ahci_kind = {.start = find_no_disk};
 const struct card_kind intel_kind = {.count = count_no_nic};
 
 enum status boot_info_read(uint64_t reported, struct boot_info *info) { return STATUS_OK; }
-const char *boot_info_command_line(void) { return ""; }
 bool installer_is_requested(void) { return false; }
 void trap_init(void) {}
 void trap_allow_bases(bool allowed) {}

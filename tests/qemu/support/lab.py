@@ -22,6 +22,7 @@ QEMU = os.path.join(ROOT, "build", "qemu-system-x86_64")
 RESULTS = os.path.join(ROOT, "build", "test-results", "qemu")
 
 os.environ["EIDOLON_NO_LIST"] = "1"  # keeps the tests' clusters out of the user's list
+os.environ.setdefault("EIDOLON_SHARED_HOST", "1")  # the same timers on every machine
 
 # With this `create` bears no world, and so takes no time: it comes with the first start.
 UNBORN = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}

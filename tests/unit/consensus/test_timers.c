@@ -175,6 +175,31 @@ static void test_timers_that_a_user_has_set_stay(void **state)
     }
 }
 
+static void fail_falsely(void)
+{
+    now += 150 * MS;
+    timers_silent(&timers, now);
+    timers_former_leader_lives(&timers, now);
+    beat_for(5000, TIMERS_DEDICATED_HEARTBEAT_MS);
+}
+
+static void test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failover(void **state)
+{
+    (void)state;
+    timers.is_dedicated = true;
+    beat_for(TIMERS_LEARN_MS, TIMERS_DEDICATED_HEARTBEAT_MS);
+    timers_transferred(&timers, now);
+    assert_int_equal(timers_election_ms(&timers, now), 25);
+    assert_false(timers_are_late(&timers, now));
+    fail_falsely();
+    assert_int_equal(timers_election_ms(&timers, now), TIMERS_CAP_MS);
+    assert_true(timers_are_late(&timers, now));
+    fail_falsely();
+    assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
+    beat_for(10ull * TIMERS_MEMORY_MS, TIMERS_DEDICATED_HEARTBEAT_MS);
+    assert_int_equal(timers_election_ms(&timers, now), 25);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, NULL)
@@ -190,6 +215,7 @@ int main(void)
         TEST(test_timers_a_dead_leader_teaches_nothing),
         TEST(test_timers_rest_while_there_is_no_work),
         TEST(test_timers_that_a_user_has_set_stay),
+        TEST(test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,6 +63,26 @@ static void test_members_spare_counts_as_it_was_until_its_number_has_a_new_holde
     assert_true(node_capabilities(leader()->node) & CAPABILITY_PROGRAMS);
 }
 
+static void restart_as(struct nodes_node *node, bool is_dedicated)
+{
+    nodes_power_cut(node);
+    node->fake.machine.is_dedicated = is_dedicated;
+    nodes_power_on(node);
+    assert_progress();
+}
+
+static void test_members_short_timers_need_all_nodes_and_outlast_a_death(void **state)
+{
+    (void)state;
+    restart_as(&nodes->node[1], true);
+    restart_as(&nodes->node[2], true);
+    assert_false(node_all_are_dedicated(nodes->node[1].node));
+    restart_as(&nodes->node[3], true);
+    nodes_power_cut(&nodes->node[3]);
+    assert_progress();
+    assert_true(node_all_are_dedicated(nodes->node[1].node));
+}
+
 static uint64_t today_ns(void *context)
 {
     const struct fake_machine *fake = context;
@@ -228,6 +248,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         WITH_ONE(test_members_absent_spares_withdraw_no_capability_and_delay_no_point),
         WITH_THREE(test_members_absent_voter_withdraws_capabilities_but_keeps_large_epochs),
+        WITH_THREE(test_members_short_timers_need_all_nodes_and_outlast_a_death),
         WITH_ONE(test_members_spare_counts_as_it_was_until_its_number_has_a_new_holder),
         WITH_ONE(test_members_clocks_of_spares_do_not_outvote_the_voter),
         WITH_ONE(test_members_sole_voter_with_a_spare_never_gives_up_its_disk),

@@ -8,7 +8,7 @@ enum {
     DRIFT_FAIL_PPM = 50000,
     RTC_WARNING_S = 60,
     STALL_WARNING_US = 10000,
-    STALL_FAIL_US = 60000,           /* the shortest election timeout */
+    STALL_FAIL_US = 60000,           /* far beyond the shortest election timeout */
     FLUSH_MEDIAN_WARNING_US = 10000, /* every reply of the world waits for a flush */
     FLUSH_FAIL_US = 1000000,         /* a node then counts its disk as unhealthy */
 };

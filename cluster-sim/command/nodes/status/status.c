@@ -187,6 +187,9 @@ static void parse_line(struct node_status *node, const char *line)
         get_word(line, "refusal", node->time_refusal);
     } else if (strncmp(line, "machine ", 8) == 0) {
         get_word(line, "accelerator", node->accelerator);
+    } else if (strncmp(line, "timers ", 7) == 0) {
+        node->election_timeout_ms = get_number(line, "election_ms");
+        get_word(line, "cause", node->timers_cause);
     } else if (strncmp(line, "cores ", 6) == 0) {
         node->cores_configured = get_number(line, "configured");
         node->cores_online = get_number(line, "online");

@@ -124,6 +124,8 @@ struct node_status {
     char time_source[STATUS_WORD_BYTES]; /* include/management.h; empty: as above */
     uint64_t cores_configured, cores_online; /* 0: not reported, so one */
     char accelerator[STATUS_WORD_BYTES];     /* include/management.h; empty: not reported */
+    char timers_cause[STATUS_WORD_BYTES];    /* the same */
+    uint64_t election_timeout_ms;
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];
