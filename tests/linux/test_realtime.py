@@ -76,6 +76,12 @@ class WriteThrottling(unittest.TestCase):
         self.world.command("forward 10000")
         world.wait_until(lambda: not self.is_throttled(), "the writer runs freely again")
 
+    def test_epochs_stay_small_only_beside_short_sleeps(self):
+        self.wake("time.sleep(1000)", late_s=0)
+        self.assertEqual(self.world.command("small"), "0")
+        self.world.puppet.send(repr("while True: time.sleep(0.02)") + "\n")
+        world.wait_until(lambda: self.world.command("small") == "1", "it asks for small epochs")
+
     def test_a_writer_is_throttled_only_after_a_sleep_has_ended_late(self):
         self.assert_throttled_only_after_a_late_wake("time.sleep(1000)")
 

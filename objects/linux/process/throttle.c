@@ -24,10 +24,12 @@
 #define LATE_PARTS 4
 #define LATE_NS_MIN 1000000ull
 #define STRICT_NS 3000000000ull /* after that */
+/* After a shorter sleep, the work on one large epoch could make it late. */
+#define SHORT_SLEEP_NS 80000000ull
 #define PAUSE_COMMITS 2
 #define PAUSE_NS_MAX 200000000ull /* a longer commit was a failover */
-/* Epochs stay small for one to two of these: after a real-time thread, and a paced writer. */
-#define CONTROL_SMALL_NS 5000000000ull
+/* Epochs stay small for one to two of these: after such a sleep, and a paced writer. */
+#define CONTROL_SMALL_NS (2 * SHORT_SLEEP_NS)
 #define PACED_SMALL_NS 1000000000ull
 
 struct throttle_task {
@@ -176,10 +178,13 @@ void throttle_begin_realtime_turn(const struct task *task, uint64_t now_ns)
     struct throttle *all = &STATE(throttle);
     const uint64_t slept_ns = entry_of(task)->slept_ns, deadline_ns = task->thread->deadline_ns;
     const uint64_t due_ns = deadline_ns < all->timer_ns ? deadline_ns : all->timer_ns;
-    if (all->turns_left == 0 || slept_ns == 0 || due_ns <= slept_ns || due_ns >= now_ns)
+    if (slept_ns == 0 || due_ns <= slept_ns || due_ns > now_ns)
         return;
-    if (now_ns - due_ns > LATE_NS_MIN && now_ns - due_ns > (due_ns - slept_ns) / LATE_PARTS)
+    const uint64_t sleep_ns = due_ns - slept_ns, late_ns = now_ns - due_ns;
+    if (all->turns_left > 0 && late_ns > LATE_NS_MIN && late_ns > sleep_ns / LATE_PARTS)
         all->control_until_ns = all->contended_until_ns = now_ns + STRICT_NS;
+    if (sleep_ns < SHORT_SLEEP_NS)
+        keep_epochs_small(now_ns, CONTROL_SMALL_NS);
 }
 
 void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_ns)
@@ -195,8 +200,8 @@ void throttle_end_turn(const struct task *task, uint64_t took_ns, uint64_t now_n
     uint32_t pages;
     if (is_realtime || entry->slept_ns != 0)
         entry->slept_ns = is_realtime && sleeps ? now_ns : 0;
-    if (is_realtime || throttle_is_paced(task))
-        keep_epochs_small(now_ns, is_realtime ? CONTROL_SMALL_NS : PACED_SMALL_NS);
+    if (throttle_is_paced(task))
+        keep_epochs_small(now_ns, PACED_SMALL_NS);
     if (awaits_lock && all->reported_until_ns != 0)
         excuse_threads(task->process);
     if (all->turns_left == 0 && took_ns < LONG_TURN_NS && !entry->dirtying.is_heavy)

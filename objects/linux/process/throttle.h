@@ -4,7 +4,8 @@
  * - While requests arrive, and for some seconds after a real-time thread has woken late, it writes
  *   one small batch for each commit.
  * - Otherwise it waits only while the pipeline has enough work.
- * - The kernel is asked to keep epochs small in the first case, and beside any real-time thread.
+ * - The kernel is asked to keep epochs small in the first case, and beside a real-time thread with
+ *   a short period.
  * - It waits only where it would yield anyway. A signal or a live update ends the wait. So does a
  *   thread of its process that blocks on a futex, as the writer may hold that lock.
  * - Real-time threads never wait, and nothing does on a kernel without ABI_CALL_BACKLOG. */
