@@ -3,7 +3,6 @@
 import contextlib
 import subprocess
 import time
-from functools import partial
 
 import programs
 from clients import CounterClient
@@ -95,33 +94,20 @@ def counting(cluster, *sources):
         client.close()
 
 
-def pauses_at_deaths(client, times, harm, mend, prepare=lambda host: time.sleep(LEARN_S)):
-    """How many ns the client waits each time that its host dies by `harm(node)`. `mend(node)`
-    returns when the cluster has all nodes again. `prepare(node)` precedes each death."""
-    pauses = []
-    for _ in range(times):
-        prepare(client.node)
-        host = client.node
-        client.mark()
-        harm(host)
-        client.wait_other_host(host)
-        pauses.append(client.longest_pause * 1e9)
-        mend(host)
-        client.wait_more(20)
-    return pauses
-
-
 def measure_pauses(results, cluster, client, name, times):
     """How long the client waits each time that the host dies by DEATHS[name]."""
     prepare, harm, mend, _ = DEATHS[name]
-
-    def mend_all(host):
+    pauses = []
+    for _ in range(times):
+        prepare(cluster, client.node)
+        host = client.node
+        client.mark()
+        harm(cluster, host)
+        client.wait_other_host(host)
+        pauses.append(client.longest_pause * 1e9)
         mend(cluster, host)
         cluster.wait_ok()
-
-    pauses = pauses_at_deaths(
-        client, times, partial(harm, cluster), mend_all, partial(prepare, cluster)
-    )
+        client.wait_more(20)
     results.add(
         f"a client's pause, host: {name}",
         len(pauses),

@@ -15,6 +15,7 @@ sys.path.append(os.path.join(TESTS, "support"))
 sys.dont_write_bytecode = True
 
 import search_path
+os.environ.setdefault("EIDOLON_SHARED_HOST", "")  # users' timers, not those of the tests
 from lab import EIDOLON, wait_until
 from scenario import WatchedCluster
 

@@ -8,9 +8,10 @@ import time
 
 import programs
 from clients import CounterClient
-from deaths import pauses_at_deaths
+from deaths import LEARN_S
 from instruments import percentile
-from lab import wait_until
+from lab import EIDOLON, wait_until
+from load import LatencyClient
 from test_hosts import Hosts
 
 SERVED_AIM_NS = 5e9
@@ -44,10 +45,53 @@ class Plant(Hosts):
         with contextlib.suppress(OSError), self.connect(22, 0.2) as connection:
             return connection.recv(4) == b"SSH-"
 
-    def counter_client(self):
-        self.ask(programs.COUNTER)
-        address = (self.world, programs.COUNTER_PORT)
-        return self.client.inside(lambda: CounterClient(address))
+    def kill_leader(self, leader):
+        self.hosts[leader - 1].die()
+
+    def move_on(self, leader):
+        self.client.run(EIDOLON, "move", self.directory, leader % len(self.hosts) + 1, check=True)
+
+    def repair(self):
+        for host in self.hosts:
+            if host.agent is None:
+                self.start(host)
+        self.wait_state("ok")
+
+
+class Observers:
+    """A client to which the world sends, and two that send requests: an unchanged Linux machine,
+    and one with the route that docs/networking.md recommends."""
+
+    def __init__(self, plant):
+        plant.ask(programs.COUNTER + programs.ECHO)
+        tuned = plant.network.machine("tuned")
+        tuned.ip("route", "replace", plant.world, "dev", "eth0", "rto_min", "5ms")
+        echo = (plant.world, programs.ECHO_PORT)
+        self.reader = plant.client.inside(
+            lambda: CounterClient((plant.world, programs.COUNTER_PORT)))
+        self.askers = {"a Linux client waits": plant.client.inside(lambda: LatencyClient(echo)),
+                       "... with rto_min 5ms": tuned.inside(lambda: LatencyClient(echo))}
+        self.reader.wait_more(20)
+
+    def watch(self, event):
+        """The longest wait of each, in ns, when `event(leader)` takes the world elsewhere."""
+        leader = self.reader.node
+        for client in self.reader, *self.askers.values():
+            client.mark()
+        event(leader)
+        self.reader.wait_other_host(leader)
+        self.reader.wait_more(5)
+        waits = {"the world is silent": self.reader.longest_pause * 1e9}
+        for name, client in self.askers.items():
+            enough = len(client.times) + 2
+            wait_until(lambda: client.fault or len(client.times) >= enough, "the echo answers")
+            waits[name] = max(client.mark())
+        return waits
+
+    def close(self):
+        self.reader.close()
+        for client in self.askers.values():
+            client.stop()
 
 
 def measure_first_client(results, times):
@@ -68,25 +112,19 @@ def measure_first_client(results, times):
     )
 
 
-def measure_host_deaths(results, times):
+def measure_pauses(results, times):
     with Plant("wait_world") as plant:
-
-        def mend(node):
-            plant.start(plant.hosts[node - 1])
-            plant.wait_state("ok")
-
         plant.wait_state("ok")
-        client = plant.counter_client()
-        client.wait_more(20)
-        pauses = pauses_at_deaths(client, times, lambda node: plant.hosts[node - 1].die(), mend)
-        client.close()
-    results.add(
-        "hosts: a client's pause, one is killed",
-        len(pauses),
-        percentile(pauses, 50),
-        percentile(pauses, 99),
-        note=f"the longest {max(pauses) / 1e6:.0f} ms",
-    )
+        with contextlib.closing(Observers(plant)) as observers:
+            for name, event in ("kill", plant.kill_leader), ("move", plant.move_on):
+                samples = []
+                for _ in range(times):
+                    time.sleep(LEARN_S)
+                    samples.append(observers.watch(event))
+                    plant.repair()
+                for who in samples[0]:
+                    waits = [sample[who] for sample in samples]
+                    results.add(f"hosts, {name}: {who}", times, percentile(waits, 50), max(waits))
 
 
 def measure_hosts(results, quick):
@@ -94,4 +132,4 @@ def measure_hosts(results, quick):
         print("hosts: left out, as network namespaces take root")
         return
     measure_first_client(results, 1 if quick else 2)
-    measure_host_deaths(results, 3 if quick else 5)
+    measure_pauses(results, 3 if quick else 20)
