@@ -248,6 +248,10 @@ def reboot(operator, directory):
 
 @operation("world reboot --cold")
 def reboot_cold(operator, directory):
+    """Each leaves a copy of the files in restore points, and ten of them fill the disk."""
+    numbers = sorted(each["number"] for each in operator.report("history", directory)["moments"])
+    for number in numbers[:-8]:
+        operator.must("history", "drop", directory, number)
     return Change(["world", "reboot", directory, "--cold"])
 
 
