@@ -91,8 +91,9 @@ def remove_node(operator, directory):
                   lambda: node not in operator.nodes())
 
 
-@operation("node replace")
+@operation("node replace", nodes=3)
 def replace_node(operator, directory):
+    """Another directory follows only while it knows a host that stays (docs/keys.md)."""
     def identity(node):
         if node in operator.nodes():
             lines = operator.must("node", "manage", directory, node, "status")
