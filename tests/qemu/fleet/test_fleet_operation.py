@@ -177,12 +177,12 @@ class TwoDirectories(host_site.Site):
         self.done("deploy", "plant")
         self.assertFalse(is_emulated())
 
-    def abandon_replacement(self):
-        """Kills it once the new node is installed. Returns that node's host."""
+    def abandon_replacement(self, at="is installed"):
+        """Kills it when it has printed `at`. Returns the new node's host."""
         new = self.add_host("d").address
         process = self.spawn("node", "replace", "plant", 3, new)
         seen = ""
-        while "is installed" not in seen:
+        while at not in seen:
             seen += process.stdout.readline() or self.fail(seen)
         process.kill()
         process.wait()
@@ -200,6 +200,14 @@ class TwoDirectories(host_site.Site):
         self.deploy("abc")
         new = self.abandon_replacement()
         self.done("node", "replace", "copy", 3, new)
+        self.assert_voters(self.hosts[0].address, self.hosts[1].address, new)
+
+    @release
+    def test_abandoned_replacement_continues_after_its_host_was_deployed(self):
+        self.deploy("abc")
+        new = self.abandon_replacement(at="node 4 joins")
+        self.done("deploy", "plant", new)
+        self.done("node", "replace", "plant", 3, new)
         self.assert_voters(self.hosts[0].address, self.hosts[1].address, new)
 
     @release

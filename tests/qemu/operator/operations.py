@@ -86,6 +86,7 @@ def add_node(operator, directory):
 def remove_node(operator, directory):
     if len(operator.nodes()) == 1:
         operator.must("node", "add", directory, *operator.new_hosts(1), "--spare")
+        operator.status(operator.directories[-1])  # while it knows a host that answers
     node = any_node(operator)
     return Change(["node", "remove", directory, node, "--yes"],
                   lambda: node not in operator.nodes())

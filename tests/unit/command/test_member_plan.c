@@ -219,6 +219,18 @@ static void test_plan_is_found_again_after_each_step_unless_overtaken(void **sta
     assert_false(member_plan_locate(&plan, facts.members, &done));
 }
 
+static void test_plan_is_found_again_after_its_new_host_was_deployed(void **state)
+{
+    (void)state;
+    unsigned done;
+    expect("VVV", PLAN_REPLACE, "1x", "VVVS- LVVV- -VVV-");
+    member_plan_apply(&plan, 0, facts.members);
+    facts.members[3].entry.mac[5] ^= 1;
+    assert_true(member_plan_locate(&plan, facts.members, &done) && done == 1);
+    facts.members[3].host[0] ^= 1;
+    assert_false(member_plan_locate(&plan, facts.members, &done));
+}
+
 static void test_every_removal_leaves_an_odd_and_healthy_quorum(void **state)
 {
     (void)state;
@@ -258,6 +270,7 @@ int main(void)
         cmocka_unit_test(test_replace_goes_on_without_its_plan),
         cmocka_unit_test(test_successor_inherits_settings_but_never_an_earlier_key),
         cmocka_unit_test(test_plan_is_found_again_after_each_step_unless_overtaken),
+        cmocka_unit_test(test_plan_is_found_again_after_its_new_host_was_deployed),
         cmocka_unit_test(test_every_removal_leaves_an_odd_and_healthy_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

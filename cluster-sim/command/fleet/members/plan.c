@@ -396,12 +396,17 @@ void member_plan_apply(const struct member_plan *plan, unsigned step, struct pla
     }
 }
 
-/* By MAC address, which a node keeps when its key is renewed. */
-static bool has_same_nodes(const struct plan_member *some, const struct plan_member *others)
+/* By MAC address, which a node keeps when its key is renewed. Nodes of `by_host` may have another:
+ * `deploy` gives a new identity to each node that it installs without a first disk. */
+static bool has_same_nodes(const struct plan_member *some, const struct plan_member *others,
+                           node_set by_host)
 {
     for (unsigned at = 0; at < ROSTER_NODES_MAX; at++) {
-        if (some[at].entry.role != others[at].entry.role ||
-            memcmp(some[at].entry.mac, others[at].entry.mac, sizeof some[at].entry.mac) != 0) {
+        const struct plan_member *one = &some[at], *other = &others[at];
+        const bool has_host = node_set_has(by_host, at + 1) && one->host[0] != '\0' &&
+                              strcmp(one->host, other->host) == 0;
+        if (one->entry.role != other->entry.role ||
+            (!has_host && memcmp(one->entry.mac, other->entry.mac, sizeof one->entry.mac) != 0)) {
             return false;
         }
     }
@@ -418,7 +423,7 @@ bool member_plan_locate(const struct member_plan *plan, const struct plan_member
         if (done > 0) {
             member_plan_apply(plan, done - 1, expected);
         }
-        if (has_same_nodes(expected, members)) {
+        if (has_same_nodes(expected, members, plan->joining & ~plan->departing)) {
             *steps_done = done;
             is_found = true;
         }
