@@ -81,7 +81,7 @@ static void forget(struct store *store)
     store->checks = (struct tally){0};
     store->scrub = (struct scrub_position){0};
     store->upkeep = (struct upkeep){0};
-    store->ledger.warm_count = store->repairs.lost_before = 0;
+    store->ledger.warm_count = store->repairs.lost_before = store->repairs.lost_taken = 0;
     store->scrubbing = (struct scrubbing){0};
     reads_forget_all(store);
     map_cache_clear(store);

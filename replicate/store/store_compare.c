@@ -77,7 +77,7 @@ static enum status take_lost_node(struct store *store, uint32_t level, uint32_t 
     intake->cursor = (uint32_t)((index + 1) * map_span(level));
     intake->lacks_sums = true;
     if (!has_it) {
-        intake->lost++;
+        store->repairs.lost_taken++;
         memcpy(graft->summary, parent->summaries[index % STORE_FANOUT], sizeof graft->summary);
         add_graft(store, level, index);
     }

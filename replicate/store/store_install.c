@@ -125,7 +125,7 @@ static enum status open_page(struct store *store, const struct sealed_page *page
         return STATUS_CORRUPT;
     }
     if (page->is_lost == 1) { /* each read of it will fail, as on the giver */
-        store->intake.lost++;
+        store->repairs.lost_taken++;
         return STATUS_OK;
     }
     if (seal_open_body(store->config.keys, &context, page->nonce, page->cipher, STORE_BLOCK_BYTES,
@@ -253,6 +253,19 @@ static enum status pull_step(struct store *store)
     return STATUS_OK;
 }
 
+/* A scrub lists them. It begins again, as one that is under way may have passed their places. */
+static void count_lost_blocks(struct store *store)
+{
+    struct repairs *repairs = &store->repairs;
+    if (repairs->lost_taken > 0) {
+        store_scrub_restart(store);
+    }
+    if (repairs->lost_taken > repairs->lost_before) { /* they may replace those that it counts */
+        repairs->lost_before = repairs->lost_taken;
+    }
+    repairs->lost_taken = 0;
+}
+
 enum status store_install_step(struct store *store)
 {
     uint64_t begun_ns;
@@ -284,7 +297,9 @@ enum status store_install_step(struct store *store)
     } else if (status == STATUS_INVALID && !store_keeps_point(store, store->intake.point)) {
         store_moment_forget(store, store->intake.point);
     }
-    store->repairs.lost_before += status == STATUS_EMPTY ? store->intake.lost : 0;
+    if (status == STATUS_EMPTY && !store->intake.is_cut_short) {
+        count_lost_blocks(store);
+    }
     commit_close(store);
     return status;
 }

@@ -120,7 +120,6 @@ struct intake {
     bool loads;      /* the image to build upon */
     uint32_t cursor; /* all pages below are compared */
     uint32_t added;  /* pages of this round that the work lacks altogether */
-    uint32_t lost;   /* pages and map nodes that came without their content */
     bool lacks_sums; /* of pages below an unreadable node, so the work's totals are wrong */
     bool is_cut_short;
     bool awaits_outline;
@@ -212,6 +211,7 @@ struct repairs {
     } blocks[STORE_DAMAGED_MAX];
     uint32_t count;
     uint32_t lost_before; /* lost blocks that may not be listed: a scrub finds them */
+    uint32_t lost_taken;  /* blocks that came without content, since the last complete install */
     uint32_t rebuilt, rebuilt_slot;
     /* A ring of the first pages below map nodes that could not be read. Other maps may share them. */
     uint32_t node_pages[STORE_DAMAGED_MAX];

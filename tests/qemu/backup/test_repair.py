@@ -11,7 +11,7 @@ from sets import release, slow
 
 MIB = 40  # of /cold, which no cache holds
 # A clone's disks are equal: the pages in order, then the map. These count back from its root.
-LEAVES, PAGE = (30, 60, 90), 2000
+LEAVES, PAGE = (30, 60, 90), 10000
 
 
 @slow

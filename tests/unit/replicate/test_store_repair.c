@@ -31,14 +31,22 @@ static int set_up(void **state)
     return 0;
 }
 
-static void scrub(void)
+/* To the end of the pass, or only until it has found damage. */
+static void scrub_of(struct bench *which, bool to_the_end)
 {
     enum status status;
-    for (unsigned turn = 0; (status = store_scrub_step(bench->store, NOW_MS)) != STATUS_EMPTY;
+    struct store_damage damage;
+    for (unsigned turn = 0; (status = store_scrub_step(which->store, NOW_MS)) != STATUS_EMPTY &&
+                            (to_the_end || !store_damage_next(which->store, &damage));
          turn++) {
         assert_true(turn < BENCH_TURNS_MAX && (status == STATUS_OK || status == STATUS_BUSY));
-        bench_turn(bench);
+        bench_turn(which);
     }
+}
+
+static void scrub(void)
+{
+    scrub_of(bench, true);
 }
 
 static struct store_damage damage_and_scrub(uint32_t in_moment, uint32_t page)
@@ -288,6 +296,52 @@ static void test_restore_point_is_taken_again_without_a_shared_unreadable_page(v
     take_again(0, true);
 }
 
+/* Returns a blank disk, beside a pinned checkpoint in which OWN is lost. */
+static struct bench *lose_own_page(void)
+{
+    const struct store_damage damage = damage_and_scrub(0, OWN);
+    assert_true(store_damage_give_up(bench->store, &damage, true));
+    store_pin(bench->store);
+    return bench_adopted(9, PAGES, DISK);
+}
+
+static void assert_scrub_finds_own_page(struct bench *taker)
+{
+    struct store_damage_facts facts;
+    struct store_damage damage;
+    store_damage_facts(taker->store, &facts);
+    assert_true(facts.lost_before);
+    assert_int_equal(facts.lost, 1);
+    scrub_of(taker, true);
+    assert_true(store_damage_next(taker->store, &damage));
+    assert_int_equal(damage.page, OWN);
+    bench_destroy(taker);
+}
+
+static void test_lost_page_is_counted_after_an_install_that_was_cut_short(void **state)
+{
+    (void)state;
+    struct bench *taker = lose_own_page();
+    (void)pull_image(taker, bench, 0, 2 * OWN);
+    scrub_of(taker, true);
+    (void)pull_image(taker, bench, 0, UINT32_MAX);
+    assert_scrub_finds_own_page(taker);
+}
+
+static void test_lost_page_that_is_taken_again_behind_the_scrub_is_found(void **state)
+{
+    (void)state;
+    struct bench *taker = lose_own_page();
+    (void)pull_image(taker, bench, 0, UINT32_MAX);
+    scrub_of(taker, false);
+    store_unpin(bench->store);
+    bench_write_pages(bench, SHARED, 1, 1, 3);
+    bench_make_checkpoint(bench);
+    store_pin(bench->store);
+    assert_int_equal(pull_image(taker, bench, 0, UINT32_MAX), 2);
+    assert_scrub_finds_own_page(taker);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, store_tear_down)
 
 int main(void)
@@ -306,6 +360,8 @@ int main(void)
         TEST(test_restore_point_is_taken_again_without_a_shared_damaged_leaf),
         TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_leaf),
         TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_page),
+        TEST(test_lost_page_is_counted_after_an_install_that_was_cut_short),
+        TEST(test_lost_page_that_is_taken_again_behind_the_scrub_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

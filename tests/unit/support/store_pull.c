@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "replicate/store/store_repair.h"
+
 static enum status get_outline(void *context, uint32_t level, uint32_t index,
                                struct store_outline *out)
 {
@@ -43,7 +45,9 @@ enum status pull_page(struct bench *taker, struct bench *giver)
         return STATUS_EMPTY;
     }
     struct sealed_page sealed;
-    assert_int_equal(bench_pinned_page(giver, page, &sealed), STATUS_OK);
+    if (!store_pinned_lost_page(giver->store, page, &sealed)) {
+        assert_int_equal(bench_pinned_page(giver, page, &sealed), STATUS_OK);
+    }
     const enum status status = store_install_page(taker->store, &sealed);
     giver->pages_given += status == STATUS_OK;
     return status;
