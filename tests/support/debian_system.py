@@ -33,7 +33,7 @@ FILES = {
     "stress-ng": ("*/libgcc_s.so.1", "*/libm.so.6", "*/libcap.so.*", "*/libstdbuf.so",
                   *(f"*/bin/{name}" for name in (
                       "stress-ng", "grep", "hostname", "mount", "stdbuf", "timeout", "true"))),
-    "etcd": ("*/bin/etcd",),
+    "etcd": ("*/bin/etcd", "*/bin/h2load"),
     "nginx": ("*/sbin/nginx", "*/nginx/modules*/*"),
     "node": ("*/bin/node", "./usr/share/nodejs/*"),
     "java": ("*/bin/java", "*/lib/modules", "*/server/libjvm.so", "*/lib/tzdb.dat",

@@ -88,7 +88,7 @@ enum {
     COMMAND_FORWARDS_MAX = 129,             /* two of them the ways to the terminal and to ssh */
     COMMAND_PERSISTENT_FORWARDS_MAX = 64,   /* of them; `start` needs room for an image's ports */
     COMMAND_DATAGRAMS_A_ROUND = 8,          /* of one UDP forward; the largest fit a port's queue */
-    COMMAND_CONNECTIONS_MAX = 512,          /* at once, several times what a world takes; each has 64 KiB for its client and as much for the other side */
+    COMMAND_CONNECTIONS_MAX = 2048,         /* at once; each buffers a TCP window in each direction */
     COMMAND_CONNECTIONS_FOR_TERMINAL = 32,  /* of them, so that a crowd at a program's port does not shut the owner out */
     COMMAND_OPENING_MAX = 32,               /* connections of one forward that are asked for at once; each asks ten times a second */
     COMMAND_CONNECTION_OPENING_MS = 75000,  /* a client is kept so long for a side that does not answer, as libslirp did */
@@ -100,7 +100,7 @@ enum {
     /* The background process. */
     COMMAND_CLIENTS_MAX = 128,              /* control connections at once; more wait in line */
     COMMAND_REQUESTS_MAX = 32,              /* management requests that wait for one node */
-    COMMAND_POLLS_MAX = 2000,               /* descriptors in one poll: all of ours, and what libslirp has open for the world */
+    COMMAND_POLLS_MAX = 3600,               /* descriptors in one poll: all of ours, and what libslirp has open for the world */
     COMMAND_OPEN_FILES_MAX = 4096,          /* asked of the system, which gives 1024 to begin with */
     COMMAND_RECONNECT_MS = 50,              /* pause before the next attempt to reach a node's socket */
     COMMAND_CLIENT_IDLE_MS = 60000,         /* a control client that sends nothing for so long is closed */

@@ -64,7 +64,7 @@ bool way_in_input(struct way_in *way_in, unsigned sender, const uint8_t *frame, 
     if (!shows_resume(way_in, sender)) {
         return false;
     }
-    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+    for (unsigned at = 0; at < way_in->connections_end; at++) {
         connection_knock(&way_in->connections[at], is_other_node);
     }
     return false;
@@ -121,9 +121,9 @@ static bool may_enter(struct way_in *way_in, int client)
  * terminal, and a forward whose other side does not answer takes only some. */
 static struct connection *find_place(struct way_in *way_in, const struct forward_rule *forward)
 {
-    struct connection *free_place = NULL;
-    unsigned free_places = 0, opening = 0;
-    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+    struct connection *free_place = &way_in->connections[way_in->connections_end];
+    unsigned free_places = COMMAND_CONNECTIONS_MAX - way_in->connections_end, opening = 0;
+    for (unsigned at = way_in->connections_end; at-- > 0;) {
         struct connection *connection = &way_in->connections[at];
         if (connection->state == CONNECTION_FREE) {
             free_place = connection;
@@ -187,7 +187,9 @@ static bool take_client(struct way_in *way_in, const struct forward *forward)
         tunnel_take(way_in->tunnel, client, rule);
         return true;
     }
-    return open_connection(find_place(way_in, rule), rule, client, ntohs(from.sin_port));
+    struct connection *place = find_place(way_in, rule);
+    way_in->connections_end += place == &way_in->connections[way_in->connections_end];
+    return open_connection(place, rule, client, ntohs(from.sin_port));
 }
 
 /* --- Rounds --- */
@@ -198,7 +200,7 @@ void way_in_rewound(struct way_in *way_in)
         tunnel_end(way_in->tunnel);
         return;
     }
-    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+    for (unsigned at = 0; at < way_in->connections_end; at++) {
         connection_probe(&way_in->connections[at]);
     }
 }
@@ -214,7 +216,7 @@ void way_in_fill(struct way_in *way_in, struct poll_set *set, uint64_t now_ms)
         bool takes = forward->udp != NULL || (accepts && has_room(way_in, &forward->rule));
         forward->poll_index = poll_set_add(set, takes ? forward->listener : -1, POLLIN);
     }
-    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+    for (unsigned at = 0; at < way_in->connections_end; at++) {
         if (way_in->connections[at].state != CONNECTION_FREE) {
             connection_fill(&way_in->connections[at], set, now_ms);
         }
@@ -226,7 +228,7 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set)
 {
     uint64_t now_ms = clock_ms();
     bool tick = stack_tick_due(now_ms);
-    for (unsigned at = 0; at < COMMAND_CONNECTIONS_MAX; at++) {
+    for (unsigned at = 0; at < way_in->connections_end; at++) {
         struct connection *connection = &way_in->connections[at];
         if (connection->state != CONNECTION_FREE) {
             connection_serve(connection, set);
@@ -237,6 +239,10 @@ void way_in_serve(struct way_in *way_in, const struct poll_set *set)
     }
     if (tick) {
         stack_tick(now_ms);
+    }
+    while (way_in->connections_end > 0 &&
+           way_in->connections[way_in->connections_end - 1].state == CONNECTION_FREE) {
+        way_in->connections_end--;
     }
     for (unsigned at = 0; at < way_in->forward_count; at++) {
         const struct forward *forward = &way_in->forwards[at];

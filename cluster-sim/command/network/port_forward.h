@@ -32,6 +32,7 @@ struct way_in {
     struct forward forwards[COMMAND_FORWARDS_MAX];
     unsigned forward_count;
     struct connection connections[COMMAND_CONNECTIONS_MAX];
+    unsigned connections_end; /* all from there on are free */
     struct tunnel *tunnel; /* carries all connections of a cluster on hosts; else NULL */
     uid_t owner;           /* of the cluster */
     uint64_t accept_ms;    /* accepting is paused until then */

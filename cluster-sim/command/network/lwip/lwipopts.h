@@ -32,7 +32,7 @@
 #define MEM_LIBC_MALLOC 1
 #define MEM_ALIGNMENT 16
 #define MEMP_NUM_PBUF 16
-#define MEMP_NUM_TCP_PCB 2048 /* COMMAND_CONNECTIONS_MAX, plus TIME_WAIT (oldest is reused) */
+#define MEMP_NUM_TCP_PCB 4096 /* COMMAND_CONNECTIONS_MAX, plus TIME_WAIT (oldest is reused) */
 #define MEMP_NUM_TCP_PCB_LISTEN 1
 #define MEMP_NUM_TCP_SEG 65535 /* lwIP counts them in 16 bits */
 #define PBUF_POOL_SIZE 1       /* received data is on the heap, which fails lwIP's sanity check */
