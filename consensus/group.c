@@ -266,6 +266,7 @@ static void call_wanted_snapshots(struct group *group)
 /* What others wait for comes first: acknowledgements and entries on their way, then the disk; applying, which may take milliseconds, goes on meanwhile. */
 static void tick_running(struct group *group)
 {
+    group_limit_inflight(group);
     group_step_persisted(group);
     group_step_timeouts(group);
     vote_tick(group->vote);

@@ -45,6 +45,32 @@ uint64_t group_peer_behind_ns(const struct group *group, unsigned node)
     return group_now_ns(group) - (there ? came_ns(group, lacked) : group->peers[node].cut_off_ns);
 }
 
+bool group_peer_keeps_up(const struct group *group, unsigned node)
+{
+    return group_peer_behind_ns(group, node) <= GROUP_LAG_MS * 1000000ull;
+}
+
+/* The library counts entries, and has one limit for all followers. */
+void group_limit_inflight(struct group *group)
+{
+    const uint64_t first = log_first_index(group->log), last = log_last_index(group->log);
+    uint64_t limit = LOG_ENTRIES_MAX;
+    for (unsigned node = 1; node <= MACHINE_PEERS_MAX && group_is_leader(group); node++) {
+        raft_index match = 0;
+        if (!group->peers[node].up ||
+            raft_match_index(&group->raft, group->peers[node].raft_id, &match) != 0) {
+            continue;
+        }
+        const uint64_t from = match < first ? first : match + 1;
+        const uint32_t bytes = from <= last ? log_body_bytes_from(group->log, from) : 0;
+        if (bytes > GROUP_INFLIGHT_BYTES_MAX) {
+            const uint64_t entries = (last + 1 - from) * GROUP_INFLIGHT_BYTES_MAX / bytes;
+            limit = entries < limit ? entries : limit;
+        }
+    }
+    raft_set_max_inflight_entries(&group->raft, (unsigned)limit);
+}
+
 void group_note_cut(struct group *group, uint64_t first)
 {
     for (unsigned node = 1; node <= MACHINE_PEERS_MAX; node++) {

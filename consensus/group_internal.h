@@ -247,6 +247,10 @@ void group_checkpoint_tick(struct group *group);
 uint64_t group_behind_ns(const struct group *group);
 uint64_t group_unwritten_ns(const struct group *group);
 uint64_t group_peer_behind_ns(const struct group *group, unsigned node);
+/* See GROUP_LAG_MS. */
+bool group_peer_keeps_up(const struct group *group, unsigned node);
+/* Bound the entries that are under way to followers by GROUP_INFLIGHT_BYTES_MAX. */
+void group_limit_inflight(struct group *group);
 /* The log is about to begin with `first`. */
 void group_note_cut(struct group *group, uint64_t first);
 /* The log was read: from now on it is told how much of it is applied, until all is. */

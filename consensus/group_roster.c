@@ -143,7 +143,8 @@ node_set group_up_to_date(const struct group *group)
         if (group->peers[node].up && is_heard(group, node) &&
             raft_match_index(&group->raft, group->peers[node].raft_id, &match) == 0 &&
             match >= group->configuration_index &&
-            match + GROUP_HOST_LAG_ENTRIES >= raft_commit_index(&group->raft)) {
+            (match + GROUP_HOST_LAG_ENTRIES >= raft_commit_index(&group->raft) ||
+             group_peer_keeps_up(group, node))) {
             nodes |= node_set_of(node);
         }
     }

@@ -202,7 +202,6 @@ enum status group_open_library(struct group *group, char reason[REASON_BYTES_MAX
     raft_set_election_timeout(&group->raft, boot->election_timeout_ms);
     raft_set_heartbeat_timeout(&group->raft, boot->heartbeat_ms);
     raft_set_install_snapshot_timeout(&group->raft, GROUP_INSTALL_TIMEOUT_MS);
-    raft_set_max_inflight_entries(&group->raft, GROUP_INFLIGHT_ENTRIES_MAX);
     raft_set_pre_vote(&group->raft, true);
     raft_set_capacity_threshold(&group->raft, 0);
     group->library_open = true;

@@ -31,6 +31,10 @@ enum {
     LOG_BATCH_BYTES_MAX = MACHINE_REQUEST_BYTES_MAX,
     /* Writes of one group commit; the next one waits for the flush. */
     LOG_BATCHES_MAX = 4,
+    /* The first parts of an epoch wait for its last one up to this size, which leaves room for that
+     * in the round, and for at most so long. */
+    LOG_GATHER_BYTES_MAX = LOG_BATCHES_MAX * LOG_BATCH_BYTES_MAX * 2 / 3,
+    LOG_GATHER_MS = 20,
     /* Disk and memory that submissions leave for barriers and changes of members, and by half for what comes in the place of entries never committed. */
     LOG_RESERVE_BYTES = 1 << 20,
     /* Quiet time after which a marker record covers the last entry. */
@@ -46,7 +50,11 @@ enum {
     GROUP_UNAPPLIED_ENTRIES_MAX = 300,
     /* Entries under way to one follower before it acknowledges: the widest window of a link
      * (2 MiB), and two rounds of the follower's log. */
-    GROUP_INFLIGHT_ENTRIES_MAX = 72,
+    GROUP_INFLIGHT_BYTES_MAX = 72 * ENTRY_BODY_BYTES_MAX,
+    /* A follower keeps up with the log if it lacks no older entry than this: a round trip around
+     * the world. So does one that lacks only a few, however slowly they come. */
+    GROUP_LAG_MS = 400,
+    GROUP_LAG_ENTRIES = 72,
     /* Entries that were sent are not sent again over the same link sooner, unless the follower refuses: while it asks, the library repeats all that it
      * believes missing with each heartbeat, and a follower that takes longer than that to answer would drown in repetitions. */
     GROUP_REPEAT_MS = 1000,

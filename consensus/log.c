@@ -76,6 +76,11 @@ bool log_ends_within_epoch(const struct log *log)
     return entry.part + 1 < entry.parts;
 }
 
+uint32_t log_body_bytes_from(const struct log *log, uint64_t index)
+{
+    return log_bytes_through(log, log->last) - log_slot_of(log, index)->bytes_before;
+}
+
 uint64_t log_persisted(const struct log *log)
 {
     return log->persisted;
@@ -253,7 +258,8 @@ enum status log_append(struct log *log, uint64_t index, uint64_t term, enum log_
         .term = term,
         .body_bytes = body_bytes,
         .type = (uint32_t)type,
-        .memory = memory,
+        .bytes_before = log_bytes_through(log, index - 1),
+        .memory = (uint32_t)memory,
         .appended_ns = log->machine->now_ns(log->machine->context),
     };
     log->memory_head = memory + bytes;

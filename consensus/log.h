@@ -101,6 +101,8 @@ uint64_t log_last_index(const struct log *log);
 uint64_t log_term_of(const struct log *log, uint64_t index); /* 0: not known; the entry before the first is known if a checkpoint gave its term */
 enum log_type log_type_of(const struct log *log, uint64_t index); /* of an entry that can be read */
 uint32_t log_body_bytes(const struct log *log, uint64_t index);
+/* The same for that entry and all later ones. O(1). */
+uint32_t log_body_bytes_from(const struct log *log, uint64_t index);
 bool log_ends_within_epoch(const struct log *log); /* the last entry is in memory, and a part follows */
 uint64_t log_persisted(const struct log *log);   /* all entries up to here are durable */
 uint64_t log_used_bytes(const struct log *log);  /* of the region */

@@ -20,7 +20,8 @@ struct log_slot {
     uint32_t record;        /* bytes from there to the record */
     uint32_t body_bytes;
     uint32_t type;
-    uint64_t memory;        /* offset in the memory ring; meaningful from resident_first on */
+    uint32_t bytes_before;  /* of the bodies of earlier entries; only differences count */
+    uint32_t memory;        /* offset in the memory ring; meaningful from resident_first on */
     uint64_t appended_ns;   /* machine time; 0: read from the disk */
 };
 
@@ -75,6 +76,10 @@ struct log {
 static inline struct log_slot *log_slot_of(const struct log *log, uint64_t index)
 {
     return &log->slots[index % LOG_ENTRIES_MAX];
+}
+static inline uint32_t log_bytes_through(const struct log *log, uint64_t index)
+{
+    return log_slot_of(log, index)->bytes_before + log_slot_of(log, index)->body_bytes;
 }
 static inline uint64_t log_round_up(uint64_t value, uint64_t to)
 {

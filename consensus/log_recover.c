@@ -342,7 +342,9 @@ static enum status play_record(struct recovery *recovery, const struct found *ba
     CHECK(record->index == log->last + 1);
     log->last = log->staged = log->persisted = record->index;
     log->resident_first = log->last + 1;
+    const uint32_t bytes_before = log_bytes_through(log, record->index - 1);
     *log_slot_of(log, record->index) = (struct log_slot){.term = record->term,
+                                                         .bytes_before = bytes_before,
                                                          .sequence = batch->sequence,
                                                          .block = batch->block,
                                                          .record = offset,

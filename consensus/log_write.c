@@ -181,6 +181,21 @@ static bool marker_due(const struct log *log)
     return (log->record_sequence > log->announced_sequence || log->restarted) && log->last == log->persisted;
 }
 
+/* An epoch's commit waits for its last part, so a round for the first ones would cost it a second
+ * flush. They wait, unless they fill a round or the rest is late. */
+static uint64_t round_due_ns(const struct log *log)
+{
+    if (!log_ends_within_epoch(log) || log->staged + 1 < log->resident_first ||
+        log->unstaged_bytes >= LOG_GATHER_BYTES_MAX) {
+        return 0;
+    }
+    const struct log_slot *first = log_slot_of(log, log->staged + 1);
+    struct group_entry entry;
+    memcpy(&entry, log->memory + first->memory, sizeof entry);
+    const bool is_one_epoch = entry.part + (log->last - log->staged) < entry.parts;
+    return is_one_epoch ? first->appended_ns + LOG_GATHER_MS * 1000000ull : 0;
+}
+
 static void begin_round(struct log *log, uint64_t now)
 {
     unsigned count = 0;
@@ -215,7 +230,8 @@ void log_tick(struct log *log, bool hold)
         return;
     }
     log->retry_ns = 0;
-    if (log->round == LOG_ROUND_IDLE && !hold) {
+    if (log->round == LOG_ROUND_IDLE && !hold &&
+        (log->staged == log->last || now >= round_due_ns(log))) {
         begin_round(log, now);
     }
     if (log->round == LOG_ROUND_WRITTEN) {
@@ -243,7 +259,7 @@ uint64_t log_deadline_ns(const struct log *log)
         return UINT64_MAX;
     }
     if (log->staged < log->last) {
-        return 0;
+        return round_due_ns(log);
     }
     return marker_due(log) ? log->quiet_since_ns + LOG_MARKER_MS * 1000000ull : UINT64_MAX;
 }

@@ -22,8 +22,6 @@
 enum {
     RETRY_MS = 50,          /* a change or a promotion waits for entries to commit, which takes some milliseconds */
     TELL_REMOVED_MS = 1000, /* an id that was removed hears it so often, in case it did not before */
-    /* A standby that lacks more than this gets it as a standby; only the rest is a timed round of the library, which refuses changes meanwhile. */
-    CATCH_UP_ENTRIES = GROUP_INFLIGHT_ENTRIES_MAX,
 };
 
 const struct raft_server *membership_find(const struct group *group, uint64_t raft_id)
@@ -149,7 +147,9 @@ static bool promote(struct group *group, uint64_t raft_id)
     if (raft_catch_up(&group->raft, raft_id, &catch_up) != 0 || raft_match_index(&group->raft, raft_id, &match) != 0) {
         return false;
     }
-    if (match + CATCH_UP_ENTRIES < log_last_index(group->log)) {
+    /* The library refuses changes during its round, so that must be short. */
+    if (match + GROUP_LAG_ENTRIES < log_last_index(group->log) &&
+        (match == 0 || !group_peer_keeps_up(group, raft_id_node(raft_id)))) {
         return false;
     }
     if (catch_up == RAFT_CATCH_UP_FINISHED) {

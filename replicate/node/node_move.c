@@ -64,14 +64,18 @@ int64_t node_move_request(struct node *node, uint64_t target)
 }
 
 /* A target that lags, or has no image yet, would let the world stand still while it catches up, and the library gives a transfer up after an election
- * timeout. */
+ * timeout. A distant one always lags, so the lag that is accepted grows while the move waits. */
 static void approach(struct node *node)
 {
     struct group_facts facts;
     struct group_member_facts target;
     group_facts(node->group, &facts);
     group_member(node->group, node->move.target, &target);
-    if (target.link && target.role == DISK_ROLE_VOTER && target.image_there && target.match_index + NODE_MOVE_LAG_ENTRIES >= facts.last_index) {
+    const uint64_t waited_ns = node_now_ns(node) - node->move.started_ns;
+    const bool is_near = target.match_index + NODE_MOVE_LAG_ENTRIES >= facts.last_index ||
+                         (target.behind_ns <= GROUP_LAG_MS * 1000000ull &&
+                          target.behind_ns <= waited_ns / 2);
+    if (target.link && target.role == DISK_ROLE_VOTER && target.image_there && is_near) {
         node->move.state = MOVE_DRAINING;
         node->move.paused_ns = node_now_ns(node);
         world_pause(node->world, true);

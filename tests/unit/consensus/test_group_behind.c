@@ -201,6 +201,47 @@ static void test_group_has_no_room_for_more_than_a_start_may_find(void **state)
     assert_true(group_room(leader->group, 1, 64));
 }
 
+/* Returns how many of them the follower has received, although it acknowledges none. */
+static uint64_t sent_ahead(unsigned count, uint32_t bytes)
+{
+    const uint64_t before = cluster_facts(follower).last_index;
+    follower->stalled_disk = true;
+    for (unsigned i = 0; i < count; i++) {
+        cluster_submit_some(cluster, 1, bytes);
+        cluster_run(cluster, 1);
+    }
+    return cluster_facts(follower).last_index - before;
+}
+
+static void test_group_many_small_entries_are_under_way(void **state)
+{
+    (void)state;
+    assert_in_range(sent_ahead(600, 1000), 590, 600); /* the last ones are on the link */
+}
+
+static void test_group_large_entries_under_way_are_bounded_in_bytes(void **state)
+{
+    (void)state;
+    const uint64_t most = GROUP_INFLIGHT_BYTES_MAX / ENTRY_BODY_BYTES_MAX;
+    assert_in_range(sent_ahead(100, ENTRY_BODY_BYTES_MAX), most, most + 1);
+}
+
+static void test_group_epoch_in_parts_takes_one_flush(void **state)
+{
+    (void)state;
+    enum { PARTS = 5 };
+    const uint64_t before[] = {leader->fake.disk.flushes, follower->fake.disk.flushes};
+    uint64_t index = 0;
+    for (uint32_t part = 0; part < PARTS; part++) {
+        assert_int_equal(cluster_submit_part(leader, 1000, part, PARTS, 60000, &index), STATUS_OK);
+        cluster_run(cluster, 2);
+    }
+    cluster_run(cluster, 10);
+    assert_int_equal(cluster_facts(leader).applied_index, index);
+    assert_int_equal(leader->fake.disk.flushes - before[0], 1);
+    assert_int_equal(follower->fake.disk.flushes - before[1], 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -217,6 +258,9 @@ int main(void)
         TEST(test_group_start_tells_how_much_of_the_log_is_applied),
         TEST(test_group_log_behind_the_checkpoint_is_short),
         TEST(test_group_has_no_room_for_more_than_a_start_may_find),
+        TEST(test_group_many_small_entries_are_under_way),
+        TEST(test_group_large_entries_under_way_are_bounded_in_bytes),
+        TEST(test_group_epoch_in_parts_takes_one_flush),
     };
     return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
 }
