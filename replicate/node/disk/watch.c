@@ -118,8 +118,10 @@ enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t othe
     if (watch->waited_ns >= DISK_SILENT_MS * MS_NS) {
         return DISK_HEALTH_SILENT;
     }
-    uint64_t median = disk_watch_median_ns(watch);
-    bool slow = others_ns != 0 && median >= DISK_SLOW_MS_MIN * MS_NS &&
-                median >= DISK_SLOW_FACTOR * others_ns;
+    bool slow = others_ns != 0;
+    for (uint32_t i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        slow &= watch->samples[i] >= DISK_SLOW_MS_MIN * MS_NS &&
+                watch->samples[i] >= DISK_SLOW_FACTOR * others_ns;
+    }
     return slow ? DISK_HEALTH_SLOW : DISK_HEALTH_OK;
 }

@@ -24,8 +24,9 @@ enum {
     /* A disk is slow at this multiple of the peers' median latency, but never below the minimum. */
     DISK_SLOW_FACTOR = 100,
     DISK_SLOW_MS_MIN = 10,
-    /* They cover the last second; the pending probe counts too. */
-    DISK_WATCH_SAMPLES = 3,
+    /* It counts as slow only if so many probes in a row were, which take over two seconds: the
+     * node's own short stalls count as the disk's time. */
+    DISK_WATCH_SAMPLES = 5,
 };
 
 /* Numbers are part of the protocol. */

@@ -75,6 +75,7 @@ static void test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_other
 {
     (void)state;
     for (unsigned i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        assert_int_equal(disk_watch_health(&watch, MS / 3), DISK_HEALTH_OK); /* it may be a stall */
         answer_in(50);
     }
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK); /* nobody told */
