@@ -119,9 +119,16 @@ int64_t cursor_room(struct cursor *cursor, size_t bytes, void **room)
     return *room == NULL ? -ENOMEM : 0;
 }
 
+void cursor_wipe(struct cursor *cursor, const void *data, size_t bytes)
+{
+    if (data == cursor->gathered)
+        memset(cursor->gathered, 0, bytes);
+}
+
 void cursor_give(struct cursor *cursor, const void *room, size_t bytes)
 {
     if (bytes > 0 && room == cursor->gathered)
         (void)go_through(cursor, cursor->gathered, bytes, TO_PROGRAM);
+    cursor_wipe(cursor, room, bytes);
     cursor_pass(cursor, bytes);
 }

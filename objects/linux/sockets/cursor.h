@@ -27,6 +27,8 @@ int64_t cursor_of_iovecs(struct cursor *cursor, uint64_t user_at, int64_t count)
 
 /* Get the next `bytes` contiguously, all or none. -EFAULT; -ENOMEM: no bounce buffer. */
 int64_t cursor_read(struct cursor *cursor, size_t bytes, const void **data);
+/* Call when those bytes have been used. In a bounce buffer they would be replicated. */
+void cursor_wipe(struct cursor *cursor, const void *data, size_t bytes);
 /* Get contiguous space to receive `bytes`. Errors as for cursor_read. */
 int64_t cursor_room(struct cursor *cursor, size_t bytes, void **room);
 /* Deliver the bytes written to that space to the user's buffers. */

@@ -33,6 +33,7 @@ static int64_t send_once(struct socket *socket, struct cursor *cursor, int flags
     if (error != 0)
         return error;
     int64_t sent = kind->send(socket, data, bytes, ancillary);
+    cursor_wipe(cursor, data, bytes);
     if (sent > 0)
         cursor_pass(cursor, (size_t)sent);
     return sent;
