@@ -88,8 +88,8 @@ enum {
     SPACE_TABLES_MIN = 64,
     SPACE_TABLES_MAX = 8192,
     /* Places at which pages of the open epoch can be written to; when all are in use it ends. More
-     * than an epoch can have pages, as processes share some; each costs the freeze some 10 ns. */
-    SPACE_RECORDS_MAX = 24576,
+     * than an epoch can have pages, as processes share some. */
+    SPACE_RECORDS_MAX = 65535,
     /* A larger range is forgotten with its whole space. If all of it is mapped, it takes 0.3 ms. */
     SPACE_FORGET_BYTES_MAX = 256 * 1024 * 1024,
     /* Console text of the world is logged by lines; a longer one is logged in pieces. */

@@ -8,15 +8,6 @@
 
 /* --- Tables --- */
 
-static void list_records(struct spaces *spaces)
-{
-    for (uint32_t at = 1; at <= SPACE_RECORDS_MAX; at++) {
-        spaces->records[at].next = at < SPACE_RECORDS_MAX ? at + 1 : NONE;
-    }
-    spaces->free_record = 1;
-    spaces->free_records = SPACE_RECORDS_MAX;
-}
-
 static void list_tables(struct spaces *spaces)
 {
     for (uint32_t at = 1; at < spaces->table_count; at++) {
@@ -31,7 +22,8 @@ enum { BYTES_PER_TABLE = PAGE_BYTES + sizeof(uint32_t) + sizeof(struct table_use
 size_t spaces_bytes_min(uint32_t frames)
 {
     return sizeof(struct spaces) + (size_t)SPACE_TABLES_MIN * BYTES_PER_TABLE +
-           (SPACE_RECORDS_MAX + 1) * sizeof(struct record) + 2 * sizeof(uint32_t) * frames;
+           (SPACE_RECORDS_MAX + 1) * sizeof(struct record) +
+           (sizeof(struct writers) + sizeof(uint32_t)) * frames;
 }
 
 /* As many as fit: with fewer, programs fault more often. */
@@ -53,17 +45,17 @@ enum status spaces_create(struct spaces **out, const struct spaces_config *confi
     spaces->tables = config->reserve((size_t)tables * PAGE_BYTES, PAGE_BYTES);
     spaces->next_table = config->reserve(tables * sizeof *spaces->next_table, 64);
     spaces->records = config->reserve((SPACE_RECORDS_MAX + 1) * sizeof *spaces->records, 64);
-    spaces->record_of = config->reserve(config->frames * sizeof *spaces->record_of, 64);
+    spaces->writers = config->reserve(config->frames * sizeof *spaces->writers, 64);
     spaces->shown = config->reserve(config->frames * sizeof *spaces->shown, 64);
     spaces->uses = config->reserve(tables * sizeof *spaces->uses, 64);
     spaces->far_bytes = config->kernel[ROOT_FAR_FIRST] != 0 ? ABI_FAR_END - ABI_FAR_BASE : 0;
     if (spaces->tables == NULL || spaces->next_table == NULL || spaces->records == NULL ||
-        spaces->record_of == NULL || spaces->shown == NULL || spaces->uses == NULL) {
+        spaces->writers == NULL || spaces->shown == NULL || spaces->uses == NULL) {
         return STATUS_NO_MEMORY;
     }
     spaces->tables_physical = config->physical(spaces->tables);
     list_tables(spaces);
-    list_records(spaces);
+    writers_init(spaces);
     *out = spaces;
     return STATUS_OK;
 }
@@ -100,7 +92,7 @@ bool spaces_is_far(const struct spaces *spaces, uint64_t address)
     return address - ABI_FAR_BASE < spaces->far_bytes;
 }
 
-static void invalidate_other_cores(struct space *space)
+void space_invalidate_other_cores(struct space *space)
 {
     CHECK(space->pins == 0);
     space->coherent = 0;
@@ -111,13 +103,14 @@ static void drop_space(struct spaces *spaces, struct space *space)
     if (space->first == NONE) {
         return;
     }
-    invalidate_other_cores(space);
+    space_invalidate_other_cores(space);
     if (space == spaces->current) {
         spaces->config.leave();
         spaces->current = NULL;
     }
     uint32_t last = NONE;
     for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
+        writers_drop_table(spaces, table);
         spaces->uses[table].groups = 0;
         last = table;
     }
@@ -238,6 +231,7 @@ uint64_t spaces_enter(struct spaces *spaces, uint64_t root)
     if (spaces->current == NULL || spaces->current->root != root) {
         spaces->current = find_space(spaces, root, 0);
     }
+    space_note_run(spaces, spaces->current);
     return spaces->tables_physical + spaces->current->open[0] * PAGE_BYTES;
 }
 
@@ -302,10 +296,10 @@ struct space_view space_look_overlapping(struct spaces *spaces, uint64_t root, u
     return look(spaces, space, address);
 }
 
-/* The entry for `address` has lost a right. The window shows all of the first root entry. */
-static void note_stale(struct spaces *spaces, struct space *space, uint64_t address)
+/* The window shows all of the first root entry. */
+void space_note_stale(struct spaces *spaces, struct space *space, uint64_t address)
 {
-    invalidate_other_cores(space);
+    space_invalidate_other_cores(space);
     if (space != spaces->current) {
         return;
     }
@@ -347,34 +341,6 @@ static void note_shown(struct spaces *spaces, const struct space_view *view, uin
     use->groups |= 1u << number / GROUP_ENTRIES;
 }
 
-bool spaces_have_room(const struct spaces *spaces)
-{
-    return spaces->free_records > 0;
-}
-
-static void add_record(struct spaces *spaces, const struct space_view *view, uint64_t address,
-                       uint32_t frame, uint64_t physical)
-{
-    const struct record *last = &spaces->records[spaces->record_of[frame]];
-    if (last->table == view->table && last->address == address && last->space == view->space &&
-        last->life == spaces->spaces[view->space].life) {
-        return; /* the same mapping again */
-    }
-    uint32_t at = spaces->free_record;
-    CHECK(at != NONE); /* spaces_have_room */
-    spaces->free_record = spaces->records[at].next;
-    spaces->free_records--;
-    spaces->records[at] = (struct record){
-        .address = address,
-        .physical = physical,
-        .table = view->table,
-        .space = view->space,
-        .life = spaces->spaces[view->space].life,
-        .next = spaces->record_of[frame],
-    };
-    spaces->record_of[frame] = at;
-}
-
 bool space_show(struct spaces *spaces, const struct space_view *view, uint64_t address,
                 uint32_t frame, bool write, bool execute)
 {
@@ -392,15 +358,17 @@ bool space_show(struct spaces *spaces, const struct space_view *view, uint64_t a
     bool has_record =
         (old & (ENTRY_PRESENT | ENTRY_WRITABLE)) == (ENTRY_PRESENT | ENTRY_WRITABLE) &&
         ((old ^ now) & ENTRY_ADDRESS) == 0;
+    writers_note_loss(spaces, old);
     if (write && !has_record) {
-        add_record(spaces, view, address, frame, physical);
+        writers_add(spaces, view, address / PAGE_BYTES % ENTRIES, frame);
     }
     if ((old & ENTRY_ADDRESS) != physical) {
         note_shown(spaces, view, address, frame, physical);
     }
-    *entry = now | (write ? ENTRY_DIRTY : 0); /* it may replace one that was written through */
+    *entry = now | (write ? ENTRY_DIRTY : 0); /* that spares the processor a second walk */
+    space_note_run(spaces, &spaces->spaces[view->space]);
     if (misleads) {
-        note_stale(spaces, &spaces->spaces[view->space], address);
+        space_note_stale(spaces, &spaces->spaces[view->space], address);
     }
     return true;
 }
@@ -444,8 +412,9 @@ static void forget_in_table(struct spaces *spaces, struct space *space, uint32_t
         for (uint64_t at = first; (*groups & group) != 0 && at < next; at += PAGE_BYTES) {
             volatile uint64_t *entry = entry_of(spaces, table, at);
             if ((*entry & ENTRY_PRESENT) != 0) {
+                writers_note_loss(spaces, *entry);
                 *entry = 0;
-                note_stale(spaces, space, at);
+                space_note_stale(spaces, space, at);
             }
         }
         if (next - first == group_bytes) {
@@ -474,64 +443,13 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
     }
 }
 
-/* NULL: the record's mapping is gone, or read-only. */
-static volatile uint64_t *writable_entry(struct spaces *spaces, const struct record *record)
-{
-    volatile uint64_t *entry = entry_of(spaces, record->table, record->address);
-    const bool holds =
-        spaces->spaces[record->space].life == record->life &&
-        (*entry & (ENTRY_ADDRESS | ENTRY_WRITABLE)) == (record->physical | ENTRY_WRITABLE);
-    return holds ? entry : NULL;
-}
-
-static void remove_record(struct spaces *spaces, uint32_t *link)
-{
-    const uint32_t at = *link;
-    *link = spaces->records[at].next;
-    spaces->records[at].next = spaces->free_record;
-    spaces->free_record = at;
-    spaces->free_records++;
-}
-
-void spaces_protect(struct spaces *spaces, uint32_t frame)
-{
-    for (uint32_t *link = &spaces->record_of[frame]; *link != NONE; remove_record(spaces, link)) {
-        const struct record *record = &spaces->records[*link];
-        volatile uint64_t *entry = writable_entry(spaces, record);
-        if (entry != NULL) {
-            *entry &= ~ENTRY_WRITABLE;
-            note_stale(spaces, &spaces->spaces[record->space], record->address);
-        }
-    }
-}
-
-bool spaces_take_dirty(struct spaces *spaces, uint32_t frame)
-{
-    bool is_dirty = false;
-    for (uint32_t *link = &spaces->record_of[frame]; *link != NONE;) {
-        volatile uint64_t *entry = writable_entry(spaces, &spaces->records[*link]);
-        if (entry == NULL) {
-            is_dirty = true; /* its bit is lost */
-            remove_record(spaces, link);
-            continue;
-        }
-        if ((*entry & ENTRY_DIRTY) != 0) {
-            invalidate_other_cores(&spaces->spaces[spaces->records[*link].space]);
-            *entry &= ~ENTRY_DIRTY;
-            is_dirty = true;
-        }
-        link = &spaces->records[*link].next;
-    }
-    return is_dirty;
-}
-
 /* --- Eviction --- */
 
 static void clear_entry(struct spaces *spaces, uint32_t table, uint32_t number)
 {
     const struct table_use *use = &spaces->uses[table];
     spaces->tables[table][number] = 0;
-    note_stale(spaces, &spaces->spaces[use->space], use->address + number * PAGE_BYTES);
+    space_note_stale(spaces, &spaces->spaces[use->space], use->address + number * PAGE_BYTES);
 }
 
 void spaces_remove(struct spaces *spaces, uint32_t frame)
@@ -576,7 +494,7 @@ static void sweep_group(struct spaces *spaces, uint32_t table, uint32_t first,
 void spaces_sweep(struct spaces *spaces, void (*used)(void *context, uint32_t frame), void *context)
 {
     for (struct space *space = spaces->spaces; space < spaces->spaces + SPACES_MAX; space++) {
-        invalidate_other_cores(space);
+        space_invalidate_other_cores(space);
         for (uint32_t table = space->first; table != NONE; table = spaces->next_table[table]) {
             for (uint32_t left = spaces->uses[table].groups; left != 0; left &= left - 1) {
                 const uint32_t first = (uint32_t)__builtin_ctz(left) * GROUP_ENTRIES;

@@ -4,9 +4,9 @@
 
 static bool has_record(const struct spaces *spaces, uint32_t frame, uint32_t table, unsigned number)
 {
-    for (uint32_t at = spaces->record_of[frame]; at != NONE; at = spaces->records[at].next) {
+    for (uint32_t at = spaces->writers[frame].first; at != NONE; at = spaces->records[at].next) {
         const struct record *record = &spaces->records[at];
-        if (record->table == table && record->address / PAGE_BYTES % ENTRIES == number &&
+        if (record->table == table && record->number == number &&
             spaces->spaces[record->space].life == record->life) {
             return true;
         }
@@ -33,6 +33,8 @@ static void check_last(const struct spaces *spaces, uint32_t table,
         }
         if ((entry & ENTRY_WRITABLE) != 0) {
             CHECK(writable(frame));
+            CHECK((spaces->uses[table].writable_groups >> number / GROUP_ENTRIES & 1) != 0);
+            CHECK((entry & ENTRY_DIRTY) == 0 || spaces->spaces[spaces->uses[table].space].has_run);
             CHECK(has_record(spaces, frame, table, number));
         }
     }

@@ -28,6 +28,7 @@ bool spaces_pin(struct spaces *spaces, uint64_t root, struct space_pin *pin)
     pin->is_stale = (space->coherent & core) == 0;
     space->coherent |= core;
     space->pins |= core;
+    space_note_run(spaces, space);
     return true;
 }
 

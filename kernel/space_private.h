@@ -12,7 +12,9 @@
  *      open twin, except that it leads to the next closed one, and omits the world's own memory.
  *   6. Only in an overlapping space does a closed table have entries in that range, and the open
  *      root an entry for the window, which leads to the second closed table.
- *   7. At least TABLES_LEAST tables belong to no pinned space. */
+ *   7. At least TABLES_LEAST tables belong to no pinned space.
+ *   8. Each writable entry is in one of its table's `writable_groups`. If it is dirty, its space
+ *      `has_run`. */
 #ifndef EIDOLON_KERNEL_SPACE_PRIVATE_H
 #define EIDOLON_KERNEL_SPACE_PRIVATE_H
 
@@ -43,6 +45,7 @@ struct space {
     uint32_t first;                        /* its tables; NONE: there is no such space */
     uint32_t open[LEVELS], closed[LEVELS]; /* on the way to address 0, the root first */
     bool overlaps;
+    bool has_run; /* since its dirty bits were collected */
     uint16_t table_count;
     uint16_t pins;     /* a bit for each other core that runs in it */
     uint16_t coherent; /* ... for each that has flushed its TLB since it last lost a right */
@@ -50,10 +53,17 @@ struct space {
 
 /* The reverse mapping of one writable entry. */
 struct record {
-    uint64_t address, physical;
-    uint32_t space, life;
-    uint32_t table; /* that has its entry */
-    uint32_t next;
+    uint32_t life;
+    uint16_t space;
+    uint16_t table, number; /* of its entry */
+    uint16_t next;
+};
+
+/* The writable entries of one frame. */
+struct writers {
+    uint16_t first;      /* record */
+    bool has_written;    /* one of them, since spaces_take_dirty */
+    bool has_old_record; /* one of them is gone */
 };
 
 /* What a last-level table maps. */
@@ -61,6 +71,7 @@ struct table_use {
     uint64_t address; /* of its first entry */
     uint32_t space;
     uint32_t groups; /* a bit for each GROUP_ENTRIES that may be present; 0 for all other tables */
+    uint32_t writable_groups; /* likewise */
 };
 
 /* Values of `shown`. Any other value is the frame's only entry: table * ENTRIES + index. */
@@ -73,7 +84,8 @@ struct spaces {
     uint32_t *next_table; /* of the same space, or of the free ones */
     uint32_t table_count, free_table, free_tables;
     struct record *records;
-    uint32_t *record_of; /* by frame: the first of its list */
+    struct writers *writers; /* by frame */
+    bool any_has_run;
     uint32_t free_record, free_records;
     struct table_use *uses;
     uint32_t *shown;                     /* by frame */
@@ -88,12 +100,35 @@ struct spaces {
     uint16_t hints[SPACE_HINTS]; /* by a root: where its space was found last */
 };
 
-static_assert(SPACE_TABLES_MAX <= UINT16_MAX, "struct space counts them");
+static_assert(SPACE_TABLES_MAX <= UINT16_MAX && SPACE_RECORDS_MAX <= UINT16_MAX, "their numbers");
 
 /* NULL: `root` has no space. */
 struct space *spaces_look_up(struct spaces *spaces, uint64_t root);
 /* It is made if need be, and maps no removed frame. */
 struct space *spaces_obtain(struct spaces *spaces, uint64_t root);
+
+/* A processor may write through its entries from now on. */
+static inline void space_note_run(struct spaces *spaces, struct space *space)
+{
+    space->has_run = spaces->any_has_run = true;
+}
+
+/* -- space_writers.c -- */
+
+void writers_init(struct spaces *spaces);
+/* The entry at `number` of the view's table becomes writable. There must be room. */
+void writers_add(struct spaces *spaces, const struct space_view *view, uint32_t number,
+                 uint32_t frame);
+/* This entry is about to be removed or replaced. */
+void writers_note_loss(struct spaces *spaces, uint64_t entry);
+/* The same for all entries of a table. */
+void writers_drop_table(struct spaces *spaces, uint32_t table);
+
+/* -- space.c -- */
+
+void space_invalidate_other_cores(struct space *space);
+/* The entry for `address` has lost a right. */
+void space_note_stale(struct spaces *spaces, struct space *space, uint64_t address);
 
 static inline uint64_t entry_for(const struct spaces *spaces, uint32_t table)
 {

@@ -13,6 +13,7 @@
 
 enum {
     REPLICATE_PAGE_BYTES = 4096,
+    REPLICATE_LINE_BYTES = 64, /* of a processor's cache; a page has 64 */
     /* Pages that an epoch may change unless it grows (replicate/world/epoch_size.h). Every release
      * applies so many, in one step. */
     DIRTY_PAGES_MAX = 1024,
@@ -175,8 +176,11 @@ enum {
     /* Pages that one call of the world discards: a step of the loop, and at most a part of what an epoch may change. */
     DISCARD_STEP_PAGES = 64,
     /* Frames that arrived while the world was paused, its epoch had no room, or its ring was full:
-     * a second ring. Beyond it they are dropped, as a wire may. */
-    WORLD_FRAMES_QUEUED_MAX = 256,
+     * 10,000 short requests, or three TCP windows. Beyond it they are dropped, as a wire may. */
+    WORLD_QUEUE_BYTES = 1 << 20,
+    /* A frame waits for a computing program for at most this part of a commit's time. The node
+     * then looks for the reply as often, and ever less often the longer none comes. */
+    FRAME_WAIT_PARTS = 8,
     /* A world that waits closes an epoch that has been dirty for so long: a user's change is durable soon, and a busy timer thread does
      * not make an epoch of each tick. */
     WAITING_DIRTY_AGE_MS = 20,
@@ -205,15 +209,6 @@ enum {
      * longer than this: an epoch costs as much as thirty small requests. */
     GATHER_COMMITS = 2,
     GATHER_MS_MAX = 40,
-    /* replicate/world/bulk.h. So many bytes of frames in recent epochs are a bulk transfer. */
-    BULK_BYTES = 96 * 1024,
-    BULK_FRAME_BYTES = 1024,
-    /* Its window is over when the rings stand still for so long: while the world waits, or runs. */
-    BULK_WAITING_MS = 3,
-    BULK_RUNNING_MS = 16,
-    BULK_WINDOW_FRAMES = 160, /* ... or when it waits after so many: most of the widest window */
-    BULK_LOOK_MS = 4, /* between two looks at the rings; a longer gap was a stall of this node */
-    BULK_MS_MAX = 250,
     /* While a capture is under way the world and the capture take turns of this length. */
     CAPTURE_SLICE_US = 100,
     /* replicate/world/dry_run.h. One is shorter than a heartbeat, and sees the time of a failover pass. */

@@ -34,71 +34,45 @@ static const uint8_t zero_page[REPLICATE_PAGE_BYTES] __attribute__((aligned(64))
 /* Encoding of small numbers in the host's order: the format is little-endian, as is every machine this runs on. */
 static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "formats are written as they stand in memory");
 
-static uint64_t word_at(const uint8_t *bytes)
-{
-    uint64_t word;
-    memcpy(&word, bytes, sizeof word);
-    return word;
-}
+typedef uint64_t vector __attribute__((vector_size(16), aligned(1), may_alias));
+typedef char byte_vector __attribute__((vector_size(16), aligned(1), may_alias));
 
-/* Without a jump, each of which is expensive under emulation. `bytes`: a constant multiple of 8. */
+/* Without a jump, each of which is expensive under emulation. `bytes`: a constant multiple of 16. */
 static inline __attribute__((always_inline)) bool differ(const uint8_t *a, const uint8_t *b, size_t bytes)
 {
-    uint64_t difference = 0;
+    vector difference = {0};
 #pragma GCC unroll 16
-    for (size_t at = 0; at < bytes; at += 8) {
-        difference |= word_at(a + at) ^ word_at(b + at);
+    for (size_t at = 0; at < bytes; at += sizeof difference) {
+        difference |= *(const vector *)(a + at) ^ *(const vector *)(b + at);
     }
-    return difference != 0;
+    return (difference[0] | difference[1]) != 0;
 }
 
-/* The first word at or behind `at` that differs, or `bytes` (a multiple of 8). Most of a page is
- * equal, but changes come in clusters. */
+/* The first window at or behind `at` that differs, or `bytes`. Most of a page is equal, but changes
+ * come in clusters. */
 static inline __attribute__((always_inline)) uint32_t next_difference(const uint8_t *a, const uint8_t *b, size_t at, size_t bytes)
 {
-    if (at + 32 <= bytes && !differ(a + at, b + at, 32)) {
-        for (at += 32; at + STRIDE_BYTES <= bytes && !differ(a + at, b + at, STRIDE_BYTES);) {
+    while (at < bytes && !differ(a + at, b + at, WINDOW_BYTES)) {
+        for (at += WINDOW_BYTES; at + STRIDE_BYTES <= bytes && !differ(a + at, b + at, STRIDE_BYTES);) {
             at += STRIDE_BYTES;
         }
-        while (at + 32 <= bytes && !differ(a + at, b + at, 32)) {
-            at += 32;
-        }
-    }
-    while (at < bytes && !differ(a + at, b + at, 8)) {
-        at += 8;
     }
     return (uint32_t)at;
 }
 
-/* Bit i: byte i of `word` is not zero. */
-static uint64_t bytes_not_zero(uint64_t word)
+/* Bit i: byte i of the window differs. */
+static inline uint64_t bytes_different(const uint8_t *a, const uint8_t *b)
 {
-    const uint64_t low = 0x7f7f7f7f7f7f7f7full;
-    uint64_t tops = (((word & low) + low) | word) & ~low;
-    return (tops >> 7) * 0x0102040810204080ull >> 56;
-}
-
-/* Bit i: byte i of `bytes` bytes differs; a multiple of 8, at most WINDOW_BYTES. */
-static inline uint64_t bytes_different(const uint8_t *a, const uint8_t *b, uint32_t bytes)
-{
-    uint64_t bits = 0;
-#pragma GCC unroll 8
-    for (uint32_t at = 0; at < bytes; at += 8) {
-        bits |= bytes_not_zero(word_at(a + at) ^ word_at(b + at)) << at;
+    uint64_t equal = 0;
+#pragma GCC unroll 4
+    for (uint32_t at = 0; at < WINDOW_BYTES; at += sizeof(byte_vector)) {
+        const byte_vector same = *(const byte_vector *)(a + at) == *(const byte_vector *)(b + at);
+        equal |= (uint64_t)__builtin_ia32_pmovmskb128(same) << at;
     }
-    return bits;
+    return ~equal;
 }
 
-static uint32_t bits_count(uint64_t bits)
-{
-    const uint64_t pairs = 0x3333333333333333ull;
-    bits -= bits >> 1 & 0x5555555555555555ull;
-    bits = (bits & pairs) + (bits >> 2 & pairs);
-    bits = (bits + (bits >> 4)) & 0x0f0f0f0f0f0f0f0full;
-    return (uint32_t)(bits * 0x0101010101010101ull >> 56);
-}
-
-/* Find the runs in which `a` and `b` differ; `bytes` is a multiple of 8, at most a page. */
+/* Find the runs in which `a` and `b` differ; `bytes` is a multiple of WINDOW_BYTES, at most a page. */
 WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t bytes, struct run_list *out)
 {
     static_assert(RUN_GAP_BYTES == 4, "`above` and `below` reach as far");
@@ -106,13 +80,12 @@ WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t
     uint32_t begin = 0, end = 0u - RUN_GAP_BYTES; /* of the last run; at first too far away for any other */
     uint64_t before = 0; /* bit 63: the byte before differs */
     for (uint32_t at; (at = next_difference(a, b, next, bytes)) < bytes;) {
-        uint32_t window = bytes - at < WINDOW_BYTES ? bytes - at : WINDOW_BYTES;
-        uint64_t bits = window == WINDOW_BYTES ? bytes_different(a + at, b + at, WINDOW_BYTES) : bytes_different(a + at, b + at, window);
+        const uint64_t bits = bytes_different(a + at, b + at);
         before = at == next ? before : 0;
         changed += bits_count(bits);
         stretches += bits_count(bits & ~(bits << 1 | before >> 63));
         before = bits;
-        next = at + window;
+        next = at + WINDOW_BYTES;
 
         uint64_t above = bits | bits << 1, below = bits | bits >> 1;
         uint64_t firsts = bits & ~((above | above << 2) << 1), lasts = bits & ~((below | below >> 2) >> 1);
@@ -204,12 +177,24 @@ static void apply_runs(const uint8_t *runs, uint32_t count, const uint8_t *bytes
     }
 }
 
+static uint64_t lines_of(const struct run_list *list)
+{
+    uint64_t lines = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct run run = run_of(list->heads[i]);
+        lines |= (2ull << (run.offset + run.bytes - 1) / REPLICATE_LINE_BYTES) -
+                 (1ull << run.offset / REPLICATE_LINE_BYTES);
+    }
+    return lines;
+}
+
 static void append_item(struct page_items *items, uint32_t page, const struct run_list *list, const uint8_t *content)
 {
     CHECK(items->capacity - items->bytes >= DELTA_ITEM_BYTES + REPLICATE_PAGE_BYTES + 7); /* write_runs' */
     uint8_t *at = items->buffer + items->bytes;
     uint16_t kind;
     uint8_t *body = at + DELTA_ITEM_BYTES;
+    items->lines = UINT64_MAX;
     if (content == NULL) {
         kind = DELTA_KIND_ZERO << KIND_SHIFT;
     } else if (list->bytes + list->count * DELTA_RUN_BYTES >= REPLICATE_PAGE_BYTES) {
@@ -219,6 +204,7 @@ static void append_item(struct page_items *items, uint32_t page, const struct ru
     } else {
         kind = (uint16_t)(DELTA_KIND_RUNS << KIND_SHIFT | list->count);
         body = write_runs(body, list, content, REPLICATE_PAGE_BYTES);
+        items->lines = lines_of(list);
     }
     if (content != NULL) {
         items->runs += list->stretches;
@@ -249,7 +235,9 @@ size_t delta_item_bytes(const struct delta_writer *writer)
 size_t delta_finish(struct delta_writer *writer, uint32_t world, uint64_t epoch, uint64_t digest, const struct world_record *record)
 {
     struct run_list list;
-    find_runs(zero_page, (const uint8_t *)record, sizeof *record, &list);
+    uint8_t windows[(sizeof *record + WINDOW_BYTES - 1) / WINDOW_BYTES * WINDOW_BYTES] = {0};
+    memcpy(windows, record, sizeof *record);
+    find_runs(zero_page, windows, sizeof windows, &list);
     uint8_t *record_at = writer->items.buffer + writer->items.bytes;
     uint16_t run_count = (uint16_t)list.count;
     memcpy(record_at, &run_count, sizeof run_count);
@@ -347,19 +335,15 @@ bool delta_page_is_zero(const uint8_t *content)
 bool delta_append_page(struct page_items *items, uint32_t page, const uint8_t *old_content,
                        const uint8_t *new_content)
 {
-    if (new_content == NULL || delta_page_is_zero(new_content)) {
-        const bool differs = old_content != NULL && !delta_page_is_zero(old_content);
-        if (differs) {
-            append_item(items, page, NULL, NULL);
-        }
-        return differs;
-    }
+    const uint8_t *content = new_content != NULL ? new_content : zero_page;
     struct run_list list;
-    find_runs(old_content != NULL ? old_content : zero_page, new_content, REPLICATE_PAGE_BYTES, &list);
-    if (list.count > 0) {
-        append_item(items, page, &list, new_content);
+    find_runs(old_content != NULL ? old_content : zero_page, content, REPLICATE_PAGE_BYTES, &list);
+    if (list.count == 0) {
+        return false;
     }
-    return list.count > 0;
+    const bool is_zero = content[run_of(list.heads[0]).offset] == 0 && delta_page_is_zero(content);
+    append_item(items, page, &list, is_zero ? NULL : content);
+    return true;
 }
 
 void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *new_content)
@@ -377,6 +361,7 @@ void delta_append_items(struct page_items *items, const struct page_items *more)
     items->count += more->count;
     items->runs += more->runs;
     items->changed_bytes += more->changed_bytes;
+    items->lines = more->lines;
 }
 
 enum status page_item_next(const uint8_t *items, size_t bytes, uint32_t pages_max, size_t *offset, struct page_item *out)

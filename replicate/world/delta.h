@@ -50,6 +50,8 @@ struct page_items {
     uint32_t count;
     /* What they stand for, of the items that say content: bytes that differ, and in how many stretches. (A run may bridge bytes that do not.) */
     uint32_t runs, changed_bytes;
+    uint64_t lines; /* a bit for each REPLICATE_LINE_BYTES that the last item may change. Unless all
+                     * are set, its page is not zeros */
 };
 
 /* Embedded by value in its owner. */
@@ -93,6 +95,16 @@ void delta_replace_page(struct page_items *items, uint32_t page, const uint8_t *
 void delta_append_items(struct page_items *items, const struct page_items *more);
 /* Has the page nothing but zeros? */
 bool delta_page_is_zero(const uint8_t *content);
+
+/* The kernel has no __builtin_popcountll. */
+static inline uint32_t bits_count(uint64_t bits)
+{
+    const uint64_t pairs = 0x3333333333333333ull;
+    bits -= bits >> 1 & 0x5555555555555555ull;
+    bits = (bits & pairs) + (bits >> 2 & pairs);
+    bits = (bits + (bits >> 4)) & 0x0f0f0f0f0f0f0f0full;
+    return (uint32_t)(bits * 0x0101010101010101ull >> 56);
+}
 
 /* One item, delimited and checked. */
 struct page_item {

@@ -2,7 +2,7 @@
 #include "include/check.h"
 #include "replicate/world/image_private.h"
 
-enum { LINE_BYTES = 64, LINES = REPLICATE_PAGE_BYTES / LINE_BYTES };
+enum { LINE_BYTES = REPLICATE_LINE_BYTES, LINES = REPLICATE_PAGE_BYTES / LINE_BYTES };
 
 /* A page that became all zeros takes no room in a delta. */
 static uint32_t changed_in_line(const struct page *entry, uint32_t line)
@@ -71,16 +71,18 @@ static uint32_t first_sample(const struct image *image, uint32_t count)
 
 void image_freeze(struct image *image, struct delta_writer *delta, struct image_hot hot)
 {
+    enum { ENTRIES_AHEAD = 8 };
     const uint32_t count = image->dirty_count;
     CHECK(image->frozen_left == 0);
     if (image->machine->page_take_dirty == NULL || image->unseen_writes > 0) {
         hot.pages = 0;
     }
-    image->dirty_count = image->frozen_count = image->frozen_next = 0;
+    image->dirty_count = image->frozen_count = image->frozen_next = image->old_lines_left = 0;
     image->delta = delta;
     image->freezes++;
     const uint32_t first = first_sample(image, count);
     for (uint32_t i = 0; i < count; i++) {
+        __builtin_prefetch(image->dirty[i + ENTRIES_AHEAD < count ? i + ENTRIES_AHEAD : i]);
         const uint32_t distance = i >= first ? i - first : i + count - first;
         freeze_page(image, image->dirty[i], &hot, distance < HOT_SAMPLE_PAGES);
     }
@@ -106,7 +108,7 @@ bool image_capture_excludes_world(const struct image *image)
 static void verify_shadow(struct image *image, const struct page *entry,
                           const struct comparison *known)
 {
-    if (entry->shadow != NULL) {
+    if (image_shadow_is_in_doubt(entry)) {
         const uint32_t check =
             known != NULL ? known->shadow_check : page_check(entry->number, entry->shadow);
         image->is_damaged |= check != entry->check;
@@ -128,9 +130,11 @@ static void capture_changes(struct image *image, struct page *entry, const struc
     }
     image->unseen_writes += !entry->is_touched;
     image->config.before_change(image->config.context, entry->number, entry->shadow);
-    image_shadow_retire(image, entry);
+    image_shadow_retire(image, entry, items->lines);
     image_note_content(image, entry,
-                       known != NULL ? known->sums : image_sums_of(entry->number, entry->frame));
+                       known != NULL                ? known->sums
+                       : items->lines != UINT64_MAX ? page_sums_of(entry->number, entry->frame)
+                                                    : image_sums_of(entry->number, entry->frame));
 }
 
 /* False: shadows are scarce, and the page is read-only now. */
@@ -146,6 +150,7 @@ static bool keep_hot(struct image *image, struct page *entry)
         }
         image_shadow_take(image, entry);
     }
+    entry->is_verified = true;
     entry->state = PAGE_DIRTY;
     image->dirty[image->dirty_count++] = entry;
     return true;
@@ -169,11 +174,20 @@ void image_capture_page(struct image *image, struct page *entry)
     capture_page(image, entry, NULL);
 }
 
+static void prefetch(const struct page *entry)
+{
+    page_prefetch(entry->frame);
+    page_prefetch(entry->shadow);
+}
+
 bool image_capture_step(struct image *image, uint32_t pages_max)
 {
     while (pages_max > 0 && image->frozen_left > 0) {
         CHECK(image->frozen_next < image->frozen_count);
         struct page *entry = image->frozen[image->frozen_next++];
+        if (image->frozen_next < image->frozen_count) {
+            prefetch(image->frozen[image->frozen_next]);
+        }
         if (entry->state == PAGE_FROZEN) {
             capture_page(image, entry, image_jobs_result(image, image->frozen_next - 1));
             pages_max--;

@@ -82,7 +82,7 @@ void image_check(const struct image *image)
     CHECK(frozen == image->frozen_left);
     CHECK(tally.hot == image->hot_left);
     for (uint32_t i = 0; i < image->old_count; i++) {
-        tally.shadows += image->old_pages[(image->old_first + i) % UNDO_PAGES_MAX].shadow != NULL;
+        tally.shadows += image->old_pages[(image->old_first + i) % UNDO_PAGES_MAX].owns_shadow;
     }
     CHECK(tally.shadows + image->free_count == SHADOW_PAGES_OWN + image->borrowed);
 }

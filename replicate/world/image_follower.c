@@ -17,6 +17,13 @@ static uint32_t step_end(const struct image *image)
     return end < image->change_count ? end : image->change_count;
 }
 
+static void prefetch_next(const struct image *image, uint32_t end)
+{
+    if (image->change_next + 1 < end) {
+        page_prefetch(image->changes[image->change_next + 1].entry->frame);
+    }
+}
+
 /* -- preparing: nothing changes -- */
 
 static enum status parse_items(struct image *image, const uint8_t *items, size_t bytes)
@@ -136,6 +143,7 @@ enum status image_scrub_prepared(struct image *image)
     }
     for (const uint32_t end = step_end(image); image->change_next < end; image->change_next++) {
         struct page *entry = image->changes[image->change_next].entry;
+        prefetch_next(image, end);
         if (image_scrub_page(image, entry->number) != STATUS_OK) {
             return image_drop_damaged(image, entry) ? STATUS_STALE : STATUS_CORRUPT;
         }
@@ -175,7 +183,9 @@ static void apply_change(struct image *image, const struct change *change)
     entry->was_written = change->item.kind != DELTA_KIND_ZERO;
     if (entry->was_written) {
         page_item_apply(&change->item, entry->frame);
-        image_note_content(image, entry, image_sums_of(entry->number, entry->frame));
+        image_note_content(image, entry,
+                           change->item.bytes[0] != 0 ? page_sums_of(entry->number, entry->frame)
+                                                      : image_sums_of(entry->number, entry->frame));
         image_note_use(image, entry, HEAT_AGAIN);
     } else {
         image_note_content(image, entry, (struct page_sums){0});
@@ -194,6 +204,7 @@ enum status image_apply_prepared(struct image *image)
     enum status status = add_frames(image, end);
     if (status == STATUS_OK) {
         while (image->change_next < end) {
+            prefetch_next(image, end);
             apply_change(image, &image->changes[image->change_next++]);
         }
         image->is_torn = end < image->change_count;

@@ -7,6 +7,7 @@ struct capture_job {
     struct {
         const uint8_t *frame, *shadow; /* no frame: the page is left to the loop */
         uint32_t number;
+        bool verifies;
         struct comparison result;
     } pages[LOOKAHEAD_PAGES];
     uint8_t buffer[DELTA_BYTES_FOR(LOOKAHEAD_PAGES)];
@@ -22,6 +23,7 @@ static bool prepare(void *owner, struct machine_job *base, uint32_t batch)
         job->pages[i].frame = is_wanted ? entry->frame : NULL;
         job->pages[i].shadow = entry->shadow;
         job->pages[i].number = entry->number;
+        job->pages[i].verifies = image_shadow_is_in_doubt(entry);
     }
     return true;
 }
@@ -35,7 +37,7 @@ static void run(struct machine_job *base)
         const uint8_t *frame = job->pages[i].frame;
         result->item = (struct page_items){.buffer = job->buffer + used,
                                            .capacity = sizeof job->buffer - used};
-        if (frame != NULL && job->pages[i].shadow != NULL) {
+        if (frame != NULL && job->pages[i].verifies) {
             result->shadow_check = page_check(job->pages[i].number, job->pages[i].shadow);
         }
         if (frame != NULL &&

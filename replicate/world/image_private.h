@@ -58,6 +58,7 @@ struct page {
     bool is_hot : 1;      /* FROZEN, but writable: its capture makes it DIRTY again */
     bool is_locked : 1;
     bool lock_parity : 1; /* of the last pass that met it */
+    bool is_verified : 1; /* its shadow has matched its sums */
 };
 
 struct queue {
@@ -67,9 +68,13 @@ struct queue {
 /* A page as it was before a closed epoch. Without a shadow it was zeros, or is in the source. */
 struct old_page {
     uint8_t *shadow;
-    uint64_t hash;
+    union {
+        uint64_t lines; /* with a shadow: it has these, one after the other */
+        uint64_t hash;  /* without one */
+    };
     uint32_t check, number;
-    uint16_t freeze; /* `freezes` of that epoch */
+    uint16_t freeze;  /* `freezes` of that epoch */
+    bool owns_shadow; /* later ones of that epoch may have their lines in it, too */
 };
 
 /* Of the delta that is being applied. */
@@ -142,6 +147,8 @@ struct image {
     uint32_t free_count, borrowed;
     struct old_page old_pages[UNDO_PAGES_MAX]; /* a ring, oldest first */
     uint32_t old_first, old_count;
+    uint8_t *old_lines;      /* where the frozen epoch puts the next ones, */
+    uint32_t old_lines_left; /* ... and how many fit there */
 
     _Alignas(64) uint8_t scratch[REPLICATE_PAGE_BYTES];
 };
@@ -174,6 +181,21 @@ static inline bool image_has_source(const struct image *image)
 static inline bool image_entry_is_unread(const struct page *entry)
 {
     return entry->hash != 0 && entry->state != PAGE_CLEAN && entry->shadow == NULL;
+}
+
+/* Must its capture verify its shadow? A bit that flips in a verified one only makes the delta
+ * longer, and an undo or a checkpoint would notice it. But it must not pass for an unseen write. */
+static inline bool image_shadow_is_in_doubt(const struct page *entry)
+{
+    return entry->shadow != NULL && !(entry->is_verified && entry->is_touched);
+}
+
+/* Overlaps the page's TLB miss with other work, and starts the processor's own prefetcher. More
+ * lines gain nothing. `content` may be NULL. */
+static inline void page_prefetch(const uint8_t *content)
+{
+    __builtin_prefetch(content, 0, 2);
+    __builtin_prefetch((const void *)((uintptr_t)content + REPLICATE_LINE_BYTES), 0, 2);
 }
 
 /* Does changing it take one of image_room? `entry` may be NULL. */
@@ -220,8 +242,9 @@ MUST_CHECK enum status image_shadows_create(struct image *image);
 void image_shadow_take(struct image *image, struct page *entry);
 /* Free its shadow, if any. */
 void image_shadow_drop(struct image *image, struct page *entry);
-/* The capture is about to change the page: its sums and its shadow are kept for an undo. */
-void image_shadow_retire(struct image *image, struct page *entry);
+/* The capture is about to change these `lines` of the page: its sums and its old content are kept
+ * for an undo. Afterwards it has no shadow, or if it is hot perhaps one that equals its frame. */
+void image_shadow_retire(struct image *image, struct page *entry, uint64_t lines);
 
 /* -- image_cache.c -- */
 

@@ -5,7 +5,10 @@
 #include "include/check.h"
 #include "replicate/world/image_private.h"
 
-enum { OWN_BYTES = SHADOW_PAGES_OWN * REPLICATE_PAGE_BYTES };
+enum {
+    OWN_BYTES = SHADOW_PAGES_OWN * REPLICATE_PAGE_BYTES,
+    LINES = REPLICATE_PAGE_BYTES / REPLICATE_LINE_BYTES,
+};
 
 enum status image_shadows_create(struct image *image)
 {
@@ -53,6 +56,7 @@ bool image_has_spare(const struct image *image)
 void image_shadow_take(struct image *image, struct page *entry)
 {
     entry->shadow = allocate(image);
+    entry->is_verified = false;
     memcpy(entry->shadow, entry->frame, REPLICATE_PAGE_BYTES);
 }
 
@@ -69,15 +73,50 @@ static struct old_page *old_page_at(struct image *image, uint32_t index)
     return &image->old_pages[(image->old_first + index) % UNDO_PAGES_MAX];
 }
 
-void image_shadow_retire(struct image *image, struct page *entry)
+/* Moves them out of the shadow, which gets the frame's. That spares a copy of the whole page. */
+static bool retire_lines(struct image *image, struct page *entry, struct old_page *old)
+{
+    const uint32_t count = bits_count(old->lines);
+    old->owns_shadow = count > image->old_lines_left;
+    if (!entry->is_hot || count > LINES / 2 || image->free_count <= SHADOW_PAGES_SPARE) {
+        return false;
+    }
+    if (old->owns_shadow) {
+        image->old_lines = allocate(image);
+        image->old_lines_left = LINES;
+    }
+    old->shadow = image->old_lines;
+    image->old_lines_left -= count;
+    for (uint64_t left = old->lines; left != 0; left &= left - 1) {
+        const size_t at = (size_t)__builtin_ctzll(left) * REPLICATE_LINE_BYTES;
+        __builtin_memcpy(image->old_lines, entry->shadow + at, REPLICATE_LINE_BYTES);
+        __builtin_memcpy(entry->shadow + at, entry->frame + at, REPLICATE_LINE_BYTES);
+        image->old_lines += REPLICATE_LINE_BYTES;
+    }
+    return true;
+}
+
+void image_shadow_retire(struct image *image, struct page *entry, uint64_t lines)
 {
     CHECK(image->old_count < UNDO_PAGES_MAX); /* image_can_freeze */
-    *old_page_at(image, image->old_count++) = (struct old_page){.shadow = entry->shadow,
-                                                                .hash = entry->hash,
-                                                                .check = entry->check,
-                                                                .number = entry->number,
-                                                                .freeze = image->freezes};
-    entry->shadow = NULL;
+    struct old_page *old = old_page_at(image, image->old_count++);
+    *old = (struct old_page){
+        .lines = lines, .check = entry->check, .number = entry->number, .freeze = image->freezes};
+    if (entry->shadow == NULL) {
+        old->hash = entry->hash;
+    } else if (!retire_lines(image, entry, old)) {
+        old->shadow = entry->shadow;
+        old->owns_shadow = true;
+        old->lines = UINT64_MAX;
+        entry->shadow = NULL;
+    }
+}
+
+static void release_old(struct image *image, const struct old_page *old)
+{
+    if (old->owns_shadow) {
+        release(image, old->shadow);
+    }
 }
 
 void image_commit(struct image *image)
@@ -85,7 +124,7 @@ void image_commit(struct image *image)
     CHECK(image->commits != image->freezes);
     image->commits++;
     while (image->old_count > 0 && old_page_at(image, 0)->freeze == image->commits) {
-        release(image, old_page_at(image, 0)->shadow);
+        release_old(image, old_page_at(image, 0));
         image->old_first = (image->old_first + 1) % UNDO_PAGES_MAX;
         image->old_count--;
     }
@@ -124,6 +163,22 @@ void image_undo_open(struct image *image)
     image_flush_rights(image);
 }
 
+/* All later epochs are undone, so the frame has the other lines. NULL: zeros. */
+static const uint8_t *old_content(struct image *image, const struct page *entry,
+                                  const struct old_page *old)
+{
+    if (old->shadow == NULL || old->lines == UINT64_MAX) {
+        return old->shadow;
+    }
+    const uint8_t *line = old->shadow;
+    memcpy(image->scratch, entry->frame, REPLICATE_PAGE_BYTES);
+    for (uint64_t left = old->lines; left != 0; left &= left - 1, line += REPLICATE_LINE_BYTES) {
+        memcpy(image->scratch + (size_t)__builtin_ctzll(left) * REPLICATE_LINE_BYTES, line,
+               REPLICATE_LINE_BYTES);
+    }
+    return image->scratch;
+}
+
 /* No checkpoint begins while an epoch is in flight. So all its pages are still unsaved, and the
  * source still has those that it replaced without reading them. */
 static void restore_old_page(struct image *image, const struct old_page *old)
@@ -136,10 +191,10 @@ static void restore_old_page(struct image *image, const struct old_page *old)
         image_remove_entry(image, entry);
         return;
     }
-    const enum status status = image_put_page(image, old->number, old->shadow);
+    const enum status status = image_put_page(image, old->number, old_content(image, entry, old));
     CHECK(status == STATUS_OK);
     image->is_damaged |= entry->check != old->check;
-    release(image, old->shadow);
+    release_old(image, old);
 }
 
 void image_undo_closed(struct image *image)

@@ -219,7 +219,7 @@ static void test_space_full_records_say_that_the_epoch_has_to_end(void **state)
         show_page(1, HIGH + i * PAGE_BYTES, 3, true);
     }
     assert_false(spaces_have_room(spaces));
-    show_page(1, HIGH, 3, true); /* it stands there already */
+    show_page(1, HIGH + (SPACE_RECORDS_MAX - 1) * PAGE_BYTES, 3, true); /* it stands there already */
     writable[3] = false;
     spaces_protect(spaces, 3);
     assert_true(spaces_have_room(spaces));
@@ -330,6 +330,39 @@ static void do_something(uint64_t *seed)
     }
 }
 
+/* As a processor would, without a fault. Returns the page, or PAGES. */
+static uint32_t write_at(uint64_t root, uint64_t address)
+{
+    const uint64_t entry = walk(spaces_enter(spaces, root), address);
+    if ((entry & ENTRY_WRITABLE) == 0) {
+        return PAGES;
+    }
+    *entry_of(spaces, find_table(spaces, spaces->current, address), address) |= ENTRY_DIRTY;
+    return frame_of_entry(pieces, entry);
+}
+
+static void test_space_loses_no_write_whatever_becomes_of_its_entry(void **state)
+{
+    (void)state;
+    uint64_t seed = test_seed("test_space", 8);
+    bool written[PAGES + 1] = {false};
+    unsigned writes = 0;
+    for (unsigned step = 0; step < STEPS; step++) {
+        do_something(&seed);
+        written[write_at(root_of(test_random_below(&seed, ROOTS)), random_address(&seed))] = true;
+        for (uint32_t page = 0; page < 50; page++) {
+            written[page] &= writable[page];
+            if (step % 16 == 0) {
+                assert_true(spaces_take_dirty(spaces, page) || !written[page]);
+                assert_false(spaces_take_dirty(spaces, page));
+                writes += written[page];
+                written[page] = false;
+            }
+        }
+    }
+    assert_true(writes > 100);
+}
+
 static void test_space_random_orders_keep_all_invariants(void **state)
 {
     (void)state;
@@ -359,6 +392,7 @@ int main(void)
         TEST(test_space_forgotten_entries_are_gone_and_others_stay),
         TEST(test_space_given_up_tables_are_left_by_the_processor_first),
         TEST(test_space_that_one_instruction_needs_is_held_at_once),
+        TEST(test_space_loses_no_write_whatever_becomes_of_its_entry),
         TEST(test_space_random_orders_keep_all_invariants),
         TEST(test_space_keeps_the_neighbours_of_a_large_forgotten_range),
     };

@@ -233,6 +233,26 @@ static void test_hot_page_is_captured_and_stays_writable(void **state)
     }
 }
 
+/* Each epoch changes another line. One bit of the shadow has flipped before the last. */
+static void test_flip_in_the_shadow_of_a_hot_page_reaches_no_follower(void **state)
+{
+    (void)state;
+    make_hot(1);
+    host->hot_pages = 1;
+    for (uint32_t line = 1; line <= 3; line++) {
+        world_write(host, 300, line * REPLICATE_LINE_BYTES, 9);
+        ((uint8_t *)(uintptr_t)image_captured(host->image, 300))[4000] ^= line == 3;
+        freeze(host, 0);
+        assert_int_equal(apply(standby, host, 0), STATUS_OK);
+    }
+    assert_memory_equal(standby->fake.frames[300], host->fake.frames[300], REPLICATE_PAGE_BYTES);
+    assert_true(image_digest(standby->image) == image_digest(host->image));
+    assert_false(image_is_damaged(host->image));
+    image_undo_open(host->image);
+    image_undo_closed(host->image);
+    assert_true(image_is_damaged(host->image));
+}
+
 static void test_hot_page_that_changes_no_more_becomes_read_only(void **state)
 {
     (void)state;
@@ -811,6 +831,7 @@ int main(void)
         TEST(test_touch_read_makes_page_zero_and_invisible),
         TEST(test_freeze_while_capturing_is_busy),
         TEST(test_hot_page_is_captured_and_stays_writable),
+        TEST(test_flip_in_the_shadow_of_a_hot_page_reaches_no_follower),
         TEST(test_hot_page_that_changes_no_more_becomes_read_only),
         TEST(test_hot_pages_past_their_bound_are_frozen),
         TEST(test_kernel_writes_to_hot_pages_are_captured),
