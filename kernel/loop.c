@@ -383,6 +383,10 @@ void loop_run(struct node *node, bool is_emulated)
 
         uint64_t now_ns = timer_now_ns();
         deadline_ns = earliest(earliest(deadline_ns, agent_ns), devices_deadline_ns(now_ns));
+        if (has_programs(node) && node_world_runnable(node)) {
+            programs_heed_frames(node, (struct user_registers *)node_world_registers(node));
+            more |= !node_world_runnable(node);
+        }
         if (node_world_runnable(node)) {
             uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;
             if (has_programs(node)) {

@@ -472,6 +472,15 @@ void programs_preempt(struct node *node, struct user_registers *registers)
     }
 }
 
+void programs_heed_frames(struct node *node, struct user_registers *registers)
+{
+    if (registers->tick_used_ns < registers->tick_ns &&
+        node_world_frame_is_overdue(node, registers->tick_used_ns)) {
+        registers->tick_used_ns = registers->tick_ns;
+        programs_preempt(node, registers);
+    }
+}
+
 void programs_count_wait(struct user_registers *registers, uint64_t waited_ns)
 {
     registers->tick_used_ns += registers->tick_handler != 0 ? waited_ns : 0;

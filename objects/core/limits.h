@@ -10,6 +10,9 @@
 /* Where 32-bit counters begin that may wrap, so that every test passes the wrap. */
 #define COUNTER_START (0u - 16u)
 
+/* A woken thread goes before others until it has used so much of their time: half a slice. */
+#define THREAD_LIGHT_US 5000u
+
 /* Sessions: enough for a team at work; each has a fixed block of static memory (terminal, replay). */
 #define SESSIONS_MAX 32
 #define SESSION_NAME_BYTES_MAX 32

@@ -42,6 +42,7 @@ static uintptr_t scheduler_stack_pointer;
 static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
 static const struct threads_hooks *hooks;
 static uint64_t resumed_seen;
+static uint32_t credited_us; /* to every thread. Wraps */
 
 uint64_t threads_commit_epoch;
 const char threads_commit_event = 0, threads_resume_event = 0, threads_exit_event = 0;
@@ -207,12 +208,21 @@ static bool is_queued(const struct thread *thread)
            (thread->previous != NULL || run_queue_of(thread)->first == thread);
 }
 
+/* Searches from both ends: many threads may wake at once, or many compute. */
+static struct thread *last_light(void)
+{
+    struct thread *front = others.first, *back = others.last;
+    for (; front != NULL && front->is_light && !back->is_light; back = back->previous)
+        front = front->next;
+    return front == NULL || back->is_light ? back : front->previous;
+}
+
 /* `is_ahead`: of real-time threads with the same priority. */
 static void enqueue(struct thread *thread, bool is_ahead)
 {
     thread->state = THREAD_RUNNABLE;
     if (thread->priority == 0) {
-        append(&others, thread);
+        insert_after(&others, thread->is_light ? last_light() : others.last, thread);
         return;
     }
     struct thread *previous = urgent.last;
@@ -237,6 +247,20 @@ static void take_parked(struct thread *thread)
     if (thread->priority != 0)
         first_due_ns = 0;
     take_out(parked_for(thread->awaited), thread);
+}
+
+/* What it has used beyond its credit. `charge` keeps that small, so a larger number has wrapped. */
+static uint32_t lead_us(const struct thread *thread)
+{
+    const uint32_t us = thread->repaid_us - credited_us;
+    return us <= 2 * THREAD_LIGHT_US ? us : 0;
+}
+
+static void unpark(struct thread *thread)
+{
+    take_parked(thread);
+    thread->is_light = lead_us(thread) < THREAD_LIGHT_US;
+    queue_append(thread);
 }
 
 static struct thread *queue_take(void)
@@ -353,7 +377,8 @@ struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void 
     thread->sent = kind == THREAD_EXEC;
     thread->interrupted = false;
     thread->running = kind == THREAD_PROGRAM;
-    thread->is_control = false;
+    thread->is_control = thread->is_light = false;
+    thread->repaid_us = credited_us;
     thread->rt_priority = 0;
     thread->slice_us = 0;
     thread->any_events_seen = any_events;
@@ -420,6 +445,7 @@ static void yield(bool stays_ahead)
 {
     CHECK(threads_running != NULL);
     check_canary(threads_running);
+    threads_running->is_light &= stays_ahead;
     enqueue(threads_running, stays_ahead);
     to_scheduler(threads_running);
 }
@@ -497,9 +523,8 @@ bool thread_park(const void *awaited, uint64_t deadline_ns)
 void thread_wake(struct thread *thread)
 {
     if (thread->state == THREAD_PARKED) {
-        take_parked(thread);
         thread->woken = true;
-        queue_append(thread);
+        unpark(thread);
     }
 }
 
@@ -630,6 +655,16 @@ struct thread *threads_first_waiting(void)
     return others.first;
 }
 
+bool threads_light_waits(void)
+{
+    return others.first != NULL && others.first->is_light;
+}
+
+uint64_t threads_parked_due_ns(void)
+{
+    return parked_due_ns;
+}
+
 void thread_run_next(struct thread *thread)
 {
     if (thread->priority != 0 || !is_queued(thread) || others.first == thread)
@@ -668,8 +703,7 @@ static uint64_t wake_due(uint64_t now_ns)
         if (thread->state != THREAD_PARKED)
             continue;
         if (thread->deadline_ns <= now_ns) {
-            take_parked(thread);
-            queue_append(thread);
+            unpark(thread);
         } else if (thread->deadline_ns < nearest) {
             nearest = thread->deadline_ns;
         }
@@ -728,27 +762,51 @@ void threads_set_lending(bool on)
 uint32_t threads_turns;
 const struct thread *threads_observer;
 
-static void run(struct thread *thread)
+/* Returns the time at its end. */
+static uint64_t run(struct thread *thread)
 {
     if (thread->holder != NULL)
-        return; /* the release queues it again */
+        return abi_clock(); /* the release queues it again */
     threads_running = thread;
     threads_turns += thread != threads_observer;
     hooks->enter(thread);
     thread_switch_stacks(&scheduler_stack_pointer, thread->stack_pointer);
-    hooks->leave(thread);
+    const uint64_t now_ns = abi_clock();
+    hooks->leave(thread, now_ns);
     threads_running = NULL;
+    return now_ns;
+}
+
+static uint32_t bounded_us(uint64_t ns)
+{
+    return ns < 2000ull * THREAD_LIGHT_US ? (uint32_t)(ns / 1000) + 1 : 2 * THREAD_LIGHT_US;
+}
+
+/* For a round in which it has run. A short one that delayed nobody is free: it changes no page. */
+static void charge(struct thread *thread, uint64_t ns)
+{
+    if (others.first == NULL && ns < 1000ull * THREAD_LIGHT_US)
+        return;
+    const uint32_t us = bounded_us(lead_us(thread) * 1000ull + ns);
+    if (!thread->is_light)
+        credited_us += bounded_us(ns);
+    thread->repaid_us = credited_us + us;
+    if (thread->is_light && us >= THREAD_LIGHT_US) {
+        thread->is_light = false;
+        if (thread->priority == 0)
+            thread_move_behind_equals(thread);
+    }
 }
 
 _Noreturn void threads_run(void)
 {
-    for (;;) {
+    for (uint64_t now_ns = abi_clock();;) {
         if (abi_info()->resumed != resumed_seen) {
             resumed_seen = abi_info()->resumed;
             threads_wake_all(&threads_resume_event);
         }
         bool crowded = abi_transmit_room() < ABI_FRAME_SLOTS_LOW;
-        uint64_t now_ns = abi_clock(), off_ns = abi_info()->off_ns;
+        uint64_t off_ns = abi_info()->off_ns;
         uint64_t poll_due_ns = hooks->poll(now_ns);
         crowded = crowded || abi_transmit_room() < ABI_FRAME_SLOTS_LOW; /* the poll itself may have filled the ring */
         wake_committed();
@@ -758,10 +816,15 @@ _Noreturn void threads_run(void)
         if (due_ns != next_deadline_ns)
             next_deadline_ns = due_ns;
         struct thread *thread = queue_take();
-        if (thread != NULL)
-            run(thread);
-        else
+        const uint64_t began_ns = now_ns;
+        if (thread != NULL) {
+            now_ns = run(thread);
+            charge(thread, now_ns - began_ns);
+        } else {
             wait_in_kernel(due_ns, resumed_seen, off_ns, threads_commit_epoch, crowded);
+            now_ns = abi_clock();
+            credited_us += bounded_us(now_ns - began_ns);
+        }
     }
 }
 
@@ -776,7 +839,7 @@ bool threads_take_back(void)
         thread_wake(thread);
     struct thread *thread;
     while ((thread = queue_take()) != NULL)
-        run(thread);
+        (void)run(thread);
     for (thread = threads_next(NULL); thread != NULL; thread = threads_next(thread)) {
         if (thread->state != THREAD_RESTS)
             return false;

@@ -6,6 +6,8 @@
  * it writes nothing. Knows no language: that layer hooks in by struct threads_hooks.
  *
  * Real-time threads, which have a priority, run before ordinary ones, in the order of sched(7).
+ * Of the ordinary ones, *light* ones go first. A thread is light from its wake-up until it has used
+ * THREAD_LIGHT_US more than it was credited: idle time, and that of threads that are not light.
  *
  * Bounds: THREADS_MAX threads in all, and a number of each kind, so that one kind cannot starve another. */
 #ifndef OBJECTS_THREADS_H
@@ -61,7 +63,9 @@ struct thread {
     struct thread *first_waiter; /* the list of those whose lock_owner it is */
     struct thread *next_waiter, **waiter_link;
     const struct thread *holder; /* see thread_hold; NULL: none */
-    uint64_t reserved[1];
+    uint32_t repaid_us;          /* when, by the time that is credited, its use is made up for */
+    bool is_light;               /* it has woken, and has computed little lately */
+    uint8_t reserved[3];
 };
 
 struct threads_hooks {
@@ -71,7 +75,7 @@ struct threads_hooks {
     bool (*poll_is_due)(void);
     /* Before `thread` runs, and after it stopped running. */
     void (*enter)(struct thread *thread);
-    void (*leave)(struct thread *thread);
+    void (*leave)(struct thread *thread, uint64_t now_ns);
     /* Something happened to `awaited`, for those who wait for more than one thing. NULL: nobody does. */
     void (*event)(const void *awaited);
 };
@@ -121,7 +125,7 @@ static inline struct thread *thread_current(void)
 
 /* Let others run. A real-time thread stays ahead of its equals. Only from a thread. */
 void thread_yield(void);
-/* Likewise, but it goes behind them. */
+/* Likewise, but it goes behind them. An ordinary one goes behind all, light or not. */
 void thread_yield_to_equals(void);
 
 /* Would a yield be of use to anybody now: another thread, a frame, a deadline that has come, output to send? Cheap. */
@@ -183,6 +187,11 @@ uint8_t threads_others_lead(void);
 
 /* The run queue of ordinary threads, linked by `next`. */
 struct thread *threads_first_waiting(void);
+
+/* Is a light thread at its front? */
+bool threads_light_waits(void);
+/* No parked thread's deadline is before this. */
+uint64_t threads_parked_due_ns(void);
 
 /* If it is in that queue, it moves to the front. */
 void thread_run_next(struct thread *thread);

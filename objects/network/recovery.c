@@ -110,8 +110,8 @@ uint64_t recovery_due_ns(uint64_t now_ns)
 struct tcp_pcb *recovery_connection(const struct heads *heads)
 {
     struct tcp_hdr segment;
-    if (recovery_ends_ns != 0 && abi_clock() >= recovery_ends_ns)
-        recovery_ends_ns = 0; /* so that further frames need no call of the kernel */
+    if (recovery_ends_ns != 0 && network_recent_ns() >= recovery_ends_ns)
+        recovery_ends_ns = 0;
     struct tcp_pcb *pcb = recovery_ends_ns != 0 ? heads_connection(heads, &segment) : NULL;
     return pcb != NULL && (recovery_of(pcb) & RECOVERING) != 0 ? pcb : NULL;
 }

@@ -90,6 +90,8 @@ void node_world_wait_for_room(struct node *node);
 void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address);
 /* A frame for the world's address arrived. Dropped (counted) if this node does not run the world or the bounded queue is full. */
 void node_world_frame_received(struct node *node, const void *frame, size_t bytes);
+/* Should a program that has computed for so long since its last tick make way for a frame? */
+bool node_world_frame_is_overdue(const struct node *node, uint64_t computed_ns);
 
 /* -- management -- */
 typedef void node_answer_fn(void *context, const char *line);

@@ -38,6 +38,11 @@ void node_world_faulted(struct node *node, const char *reason)
     world_faulted(node->world, reason);
 }
 
+bool node_world_frame_is_overdue(const struct node *node, uint64_t computed_ns)
+{
+    return world_frame_is_overdue(node->world, computed_ns);
+}
+
 uint32_t node_world_abi(const struct node *node)
 {
     return world_abi(node->world);

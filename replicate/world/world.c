@@ -54,7 +54,7 @@ static enum status create_buffers(struct world *world)
     world->epoch_pages_max = epoch_pages_for(machine);
     world->delta_buffer = reserve(machine, DELTA_BYTES_FOR(world->epoch_pages_max));
     world->part_buffer = reserve(machine, DELTA_PART_BYTES_MAX);
-    world->queue = reserve(machine, WORLD_FRAMES_QUEUED_MAX * sizeof *world->queue);
+    world->queue = reserve(machine, WORLD_QUEUE_BYTES + ABI_FRAME_SLOT_BYTES);
     if (world->delta_buffer == NULL || world->part_buffer == NULL || world->queue == NULL ||
         world_parts_create(world) != STATUS_OK) {
         return STATUS_NO_MEMORY;
@@ -262,7 +262,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
         world->clock = (struct world_clock){0};
     }
     world->dirty_since_ns = 0;
-    world->queue_count = 0;
+    world->queue_bytes = 0;
     world->blocked = world->freeze_asked = false;
     world->awaits = WORLD_AWAITS_NOTHING;
     if (world->hosting) {
@@ -464,13 +464,12 @@ void world_host(struct world *world)
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
     world->hosting = true;
     world->hosted_before = true;
-    world->bulk = (struct bulk){0};
     world->stalled_ns = world->undo_repeats = 0;
     memcpy(world->registers, world->record.registers, sizeof world->registers);
     world->paused = world->freezes_held = world->blocked = world->freeze_asked = false;
     world->awaits = WORLD_AWAITS_NOTHING;
     world->wake = true;
-    world->queue_count = 0;
+    world->queue_bytes = 0;
     world->dirty_since_ns = 0;
     world->last_freeze_ns = world->hosted_ns = now;
     epoch_size_begin(world);

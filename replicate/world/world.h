@@ -170,6 +170,7 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
 bool world_read_clock(const struct world *world, bool wall, uint64_t *ns);
 /* After world_step_down the frame is only queued, for world_frames_take. */
 void world_frame_received(struct world *world, const void *frame, size_t bytes);
+bool world_frame_is_overdue(const struct world *world, uint64_t computed_ns);
 uint32_t world_abi(const struct world *world);
 void world_heap(const struct world *world, uint32_t *first, uint32_t *end);
 bool world_allows(const struct world *world, uint64_t address, bool write, bool execute);

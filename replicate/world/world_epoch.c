@@ -144,9 +144,6 @@ static uint64_t computing_age_ns(const struct world *world)
 static uint64_t age_due_ns(const struct world *world, bool waiting)
 {
     uint64_t since = world->dirty_since_ns;
-    if (bulk_is_under_way(&world->bulk)) { /* the next window is on its way */
-        return since + ms(BULK_MS_MAX);
-    }
     if (!has_programs(world) || world->heard) {
         uint32_t waiting_ms = has_programs(world) ? HEARD_DIRTY_AGE_MS : WAITING_DIRTY_AGE_MS;
         return since + ms(waiting ? waiting_ms : RUNNING_DIRTY_AGE_MS);
@@ -165,7 +162,6 @@ void world_note_wake(struct world *world)
     world->woke_ns = now_ns(world);
     if (!output_pending(world)) {
         world->gathers_since_ns = world->woke_ns;
-        bulk_begin_window(&world->bulk, world->woke_ns);
     }
 }
 
@@ -181,12 +177,6 @@ static uint64_t gathered_ns(const struct world *world)
 static uint64_t output_due_ns(const struct world *world, bool waiting)
 {
     bool alone = world->flight_count == 0;
-    if (bulk_is_under_way(&world->bulk)) {
-        if (waiting && world_open_frames(world) >= BULK_WINDOW_FRAMES) {
-            return 0;
-        }
-        return alone ? bulk_due_ns(&world->bulk, waiting) : world->last_freeze_ns + ms(BULK_MS_MAX);
-    }
     if (has_programs(world)) {
         return waiting && alone ? 0 : gathered_ns(world);
     }
@@ -247,7 +237,6 @@ static void freeze_epoch(struct world *world)
         world_stop(world, WORLD_STOP_RINGS, "the world broke the rules of its transmit or console ring");
     } else if (has_programs(world)) {
         world_erase_frames(world, transmit_first);
-        bulk_note_freeze(&world->bulk);
     }
     world->record.epoch = epoch;
     world->record.clock_ns = world_clock_ns(world);
@@ -371,9 +360,6 @@ void world_tick(struct world *world)
     if (world->record.life == WORLD_LIFE_RUNNING && !world->paused) {
         world_deliver_frames(world);
     }
-    if (bulk_is_under_way(&world->bulk)) {
-        bulk_look(&world->bulk, world_rings_position(world), now_ns(world));
-    }
     epoch_size_review(world, now_ns(world));
     world_outage_update(world, world_outage_is_limited(world) && is_up_to_date(world));
     if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) &&
@@ -390,6 +376,20 @@ void world_tick(struct world *world)
     if (newest->state == FLIGHT_SUBMITTING && !image_is_damaged(world->image)) {
         submit_part(world, newest);
     }
+}
+
+/* When to interrupt a running world, to look for its output. */
+static uint64_t look_due_ns(const struct world *world, uint64_t now)
+{
+    const bool is_quiet = world->size.may_grow && !world->heard && world->flight_count == 0 &&
+                          now - world->gathers_since_ns >= ms(2 * QUIET_OUTPUT_INTERVAL_MS);
+    const uint64_t usual_ns = ms(is_quiet ? QUIET_OUTPUT_INTERVAL_MS : RUNNING_OUTPUT_INTERVAL_MS);
+    if (!has_programs(world)) {
+        return now + usual_ns;
+    }
+    const uint64_t reply_ns = world_frame_wait_ns(world) + (now - world->heard_ns) / 2;
+    const uint64_t look = now + (reply_ns < usual_ns ? reply_ns : usual_ns);
+    return gathered_ns(world) > look ? gathered_ns(world) : look;
 }
 
 uint64_t world_deadline_ns(const struct world *world)
@@ -420,12 +420,8 @@ uint64_t world_deadline_ns(const struct world *world)
         }
         deadline = due < deadline ? due : deadline;
     }
-    if (runnable) { /* look for output */
-        const bool is_quiet = world->size.may_grow && !world->heard && world->flight_count == 0 &&
-                              now - world->gathers_since_ns >= ms(2 * QUIET_OUTPUT_INTERVAL_MS);
-        uint64_t look = now + ms(is_quiet ? QUIET_OUTPUT_INTERVAL_MS : RUNNING_OUTPUT_INTERVAL_MS);
-        look = has_programs(world) && gathered_ns(world) > look ? gathered_ns(world) : look;
-        look = bulk_is_under_way(&world->bulk) ? now + ms(BULK_LOOK_MS) : look;
+    if (runnable) {
+        const uint64_t look = look_due_ns(world, now);
         deadline = look < deadline ? look : deadline;
     }
     if (!runnable && world->record.life == WORLD_LIFE_RUNNING && world->record.waiting != 0 && !world->paused &&
@@ -473,7 +469,6 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     image_commit(world->image);
     uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
     unblock(world, oldest->frozen_ns + took_ns);
-    bulk_begin_window(&world->bulk, oldest->frozen_ns + took_ns);
     world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
     histogram_add(&world->times.commit, took_ns);
     if (world->record.wait_epoch != 0 && world->record.wait_epoch <= epoch) {

@@ -6,15 +6,38 @@
 
 enum { FRAME_BYTES_MIN = 14, FRONT_BYTES = offsetof(struct unseen_frame, frame) };
 
+struct queued_frame {
+    uint64_t came_ns; /* machine time */
+    uint32_t bytes;   /* from here on, as in a slot of the ring */
+    uint8_t frame[];
+};
+
+static_assert(sizeof(struct queued_frame) + ABI_FRAME_BYTES_MAX <= ABI_FRAME_SLOT_BYTES,
+              "the room behind the ring takes any record");
+
 static uint64_t now_ns(const struct world *world)
 {
     return world->machine->now_ns(world->machine->context);
 }
 
+static uint32_t record_bytes(size_t frame_bytes)
+{
+    return (uint32_t)(offsetof(struct queued_frame, frame) + frame_bytes + 7) & ~7u;
+}
+
+/* A record that begins near the ring's end continues behind it, and counts as if it wrapped. */
+static struct queued_frame *queued_at(const struct world *world, uint32_t offset)
+{
+    return (void *)(world->queue + (world->queue_first + offset) % WORLD_QUEUE_BYTES);
+}
+
+/* An empty queue begins again at its start, which is in the processor's cache. */
 static void dequeue(struct world *world)
 {
-    world->queue_first = (world->queue_first + 1) % WORLD_FRAMES_QUEUED_MAX;
-    world->queue_count--;
+    const uint32_t bytes = record_bytes(queued_at(world, 0)->bytes);
+    world->queue_bytes -= bytes;
+    world->queue_first =
+        world->queue_bytes > 0 ? (world->queue_first + bytes) % WORLD_QUEUE_BYTES : 0;
 }
 
 static bool put_frame(struct world *world, const struct queued_frame *frame)
@@ -45,7 +68,6 @@ static bool put_frame(struct world *world, const struct queued_frame *frame)
     world->receive_produced = produced;
     world->wake = true;
     world->frames_in++;
-    bulk_note_frame(&world->bulk, frame->frame, frame->bytes);
     return true;
 }
 
@@ -54,10 +76,10 @@ void world_deliver_frames(struct world *world)
     if (!world_keys_deliver(world)) {
         return;
     }
-    if (world->queue_count > 0) {
+    if (world->queue_bytes > 0) {
         world_write_progress(world);
     }
-    while (world->queue_count > 0 && put_frame(world, &world->queue[world->queue_first])) {
+    while (world->queue_bytes > 0 && put_frame(world, queued_at(world, 0))) {
         dequeue(world);
     }
 }
@@ -65,16 +87,17 @@ void world_deliver_frames(struct world *world)
 static void receive(struct world *world, const void *frame, size_t bytes, uint64_t age_ns)
 {
     if (world->record.life != WORLD_LIFE_RUNNING || bytes < FRAME_BYTES_MIN ||
-        bytes > ABI_FRAME_BYTES_MAX || world->queue_count == WORLD_FRAMES_QUEUED_MAX) {
+        bytes > ABI_FRAME_BYTES_MAX ||
+        world->queue_bytes + record_bytes(bytes) > WORLD_QUEUE_BYTES) {
         world->frames_dropped++;
         return;
     }
-    struct queued_frame *slot =
-        &world->queue[(world->queue_first + world->queue_count) % WORLD_FRAMES_QUEUED_MAX];
-    slot->came_ns = now_ns(world) - age_ns;
+    struct queued_frame *slot = queued_at(world, world->queue_bytes);
+    world->heard_ns = now_ns(world);
+    slot->came_ns = world->heard_ns - age_ns;
     slot->bytes = (uint32_t)bytes;
     memcpy(slot->frame, frame, bytes);
-    world->queue_count++;
+    world->queue_bytes += record_bytes(bytes);
     world->heard = true;
     if (world->hosting && !world->paused) {
         world_deliver_frames(world);
@@ -86,12 +109,24 @@ void world_frame_received(struct world *world, const void *frame, size_t bytes)
     receive(world, frame, bytes, 0);
 }
 
+uint64_t world_frame_wait_ns(const struct world *world)
+{
+    const uint64_t wait_ns = world->commit_ns / FRAME_WAIT_PARTS;
+    return wait_ns > ABI_TICK_NS_MIN ? wait_ns : ABI_TICK_NS_MIN;
+}
+
+bool world_frame_is_overdue(const struct world *world, uint64_t computed_ns)
+{
+    return world->record.waiting == 0 && computed_ns >= world_frame_wait_ns(world) &&
+           world_frames_pending(world) != 0;
+}
+
 size_t world_frames_take(struct world *world, struct unseen_frame *out)
 {
-    if (world->hosting || world->queue_count == 0) {
+    if (world->hosting || world->queue_bytes == 0) {
         return 0;
     }
-    const struct queued_frame *oldest = &world->queue[world->queue_first];
+    const struct queued_frame *oldest = queued_at(world, 0);
     out->epoch = world->left_epoch;
     out->age_ns = now_ns(world) - oldest->came_ns;
     memcpy(out->frame, oldest->frame, oldest->bytes);

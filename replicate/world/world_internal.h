@@ -3,7 +3,6 @@
 #define EIDOLON_REPLICATE_WORLD_INTERNAL_H
 
 #include "replicate/limits.h"
-#include "replicate/world/bulk.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/epoch_size.h"
 #include "replicate/world/gate.h"
@@ -27,12 +26,6 @@ struct flight {
     uint64_t frozen_ns;              /* machine time of the freeze */
     uint64_t capture_ns, seal_ns;    /* processor time so far */
     struct world_record record;
-};
-
-struct queued_frame {
-    uint64_t came_ns; /* machine time */
-    uint32_t bytes;   /* from here on, as in a slot of the ring */
-    uint8_t frame[ABI_FRAME_BYTES_MAX];
 };
 
 struct dry_runs {
@@ -91,6 +84,7 @@ struct world {
     bool wake;                       /* something happened that ends a wait */
     uint64_t dirty_since_ns;         /* first write of the open epoch; 0: nothing dirty */
     bool heard;                      /* a frame came since the last freeze */
+    uint64_t heard_ns;               /* when the last one came */
     uint64_t woke_ns;                /* when the last wait ended */
     uint64_t gathers_since_ns;       /* the last freeze or submission, or a later wake with nothing to say yet */
     struct epoch_size size;
@@ -103,7 +97,6 @@ struct world {
     uint32_t console_progress_written;
     uint32_t receive_produced;
     uint64_t frames_in_frozen;       /* frames_in at the last freeze */
-    struct bulk bulk;
     uint64_t stalled_ns;             /* world_stalls, */
     uint64_t stalled_at;             /* ... and its address */
     uint64_t stall_logged_ns;        /* when the last long one was logged */
@@ -128,8 +121,8 @@ struct world {
     const uint8_t *part_body;        /* in part_buffer, or in a job */
     struct lookahead *parts_ahead;
 
-    uint32_t queue_first, queue_count;
-    struct queued_frame *queue;      /* kept by a step-down (world_frames.h), */
+    uint32_t queue_first, queue_bytes;
+    uint8_t *queue;                  /* a ring; kept by a step-down (world_frames.h), */
     uint64_t left_epoch;             /* ... at this committed epoch */
 
     uint64_t pages_written_ahead; /* made DIRTY without a fault of their own */
@@ -172,12 +165,10 @@ bool world_undo(struct world *world, const uint64_t arguments[4], uint64_t *resu
 bool world_report(struct world *world, const uint64_t arguments[4], uint64_t *result);
 /* world_frames.c: move queued frames into the receive ring as far as there is room. */
 void world_deliver_frames(struct world *world);
+/* See FRAME_WAIT_PARTS. */
+uint64_t world_frame_wait_ns(const struct world *world);
 /* world_rings.c: frames in the receive ring, by the world's own count, which may be any number. */
 uint32_t world_frames_pending(const struct world *world);
-/* Frames of the open epoch, in the direction that has more. */
-uint64_t world_open_frames(const struct world *world);
-/* For bulk_look. */
-uint32_t world_rings_position(const struct world *world);
 /* At a freeze, after the gate has copied the frames from `transmit_first` on. O(frames). */
 void world_erase_frames(struct world *world, uint32_t transmit_first);
 /* Does the world's wait end now? */

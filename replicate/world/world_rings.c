@@ -26,19 +26,6 @@ uint32_t world_frames_pending(const struct world *world)
     return world->receive_produced - ring_state(world).receive_consumed;
 }
 
-uint32_t world_rings_position(const struct world *world)
-{
-    const struct abi_ring_state state = ring_state(world);
-    return state.receive_consumed + state.transmit_produced;
-}
-
-uint64_t world_open_frames(const struct world *world)
-{
-    const uint64_t in = world->frames_in - world->frames_in_frozen;
-    const uint32_t out = ring_state(world).transmit_produced - gate_transmit_taken(world->gate);
-    return in > out ? in : out;
-}
-
 static void erase_consumed(struct world *world)
 {
     const uint64_t came = world->frames_in - world->frames_in_frozen;
@@ -58,7 +45,6 @@ void world_erase_frames(struct world *world, uint32_t transmit_first)
     for (uint32_t count = transmit_first; count != gate_transmit_taken(world->gate); count++) {
         struct abi_frame_slot *slot = dirty_slot(world, ABI_TRANSMIT_ADDRESS, count);
         if (slot != NULL && slot->frame[ABI_FRAME_EXPENDABLE] == 1) {
-            bulk_note_frame(&world->bulk, slot->frame, slot->bytes);
             memset(slot->frame, 0, ABI_FRAME_BYTES_MAX);
             slot->bytes = ABI_FRAME_ERASED_BYTES;
         }

@@ -38,7 +38,6 @@ bool paging_is_active(void);
 struct probe {
     uint64_t missing; /* an address in the world's own memory; 0: none */
     bool is_lost;     /* no node can read one of the pages */
-    bool reads_ahead; /* they belong to a sequential read from the disk */
 };
 
 /* Whether these bytes of the world's own memory, a page's worth at most, are resident. If not,

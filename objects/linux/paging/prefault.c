@@ -97,7 +97,7 @@ uint64_t prefault_probe_file(struct probe *probe, const struct file *file, uint6
         return bytes;
     const bool has_missed = !readahead_probe(probe, inode, first, end);
     if (paging_is_active())
-        probe->reads_ahead = readahead_note(inode, first, end, has_missed);
+        readahead_note(inode, first, end, has_missed);
     return bytes;
 }
 

@@ -13,7 +13,6 @@
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
 #include "objects/linux/paging/readahead.h"
-#include "objects/linux/process/throttle.h"
 
 #define DIRENT_HEAD_BYTES 20 /* with the zero behind its name */
 
@@ -180,8 +179,6 @@ static int64_t bring(unsigned use, const struct registers *registers)
             written_pages = probe_transfer(&probe, use, registers);
         if (probe.is_lost)
             return -EIO;
-        if (probe.missing == 0 && probe.reads_ahead)
-            throttle_bulk_reader();
         if (probe.missing == 0)
             return written_pages == 0 || paging_admit_writes(written_pages) ? 0 : -EINTR;
         if (!paging_wait_for(&probe))

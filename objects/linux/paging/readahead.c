@@ -35,21 +35,21 @@ bool readahead_probe(struct probe *probe, const struct inode *inode, uint64_t fi
     return probe->missing == 0;
 }
 
-bool readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed)
+void readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed)
 {
     struct readahead *stream = &STATE(readaheads)[(uint64_t)inode % READAHEAD_STREAMS];
     if (stream->file != (uint64_t)inode || first < stream->first || first > stream->end) {
         if (has_missed)
             *stream = (struct readahead){.file = (uint64_t)inode, .first = first, .end = end};
-        return false;
+        return;
     }
     if (first == stream->first)
-        return stream->window > 0;
+        return;
     stream->first = first;
     if (end + stream->window / 2 < stream->end) {
         if (has_missed) /* the node had no room for all, or a table was missing */
             (void)fetch_pages(inode, end, stream->end);
-        return true;
+        return;
     }
     uint64_t window = 2 * (stream->window > end - first ? stream->window : end - first);
     window = window > READAHEAD_PAGES_MIN ? window : READAHEAD_PAGES_MIN;
@@ -58,5 +58,4 @@ bool readahead_note(const struct inode *inode, uint64_t first, uint64_t end, boo
     stream->end = end + stream->window;
     if (!fetch_pages(inode, from, stream->end) && !has_missed)
         stream->file = 0;
-    return true;
 }

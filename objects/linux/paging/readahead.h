@@ -14,7 +14,7 @@ struct probe;
 
 /* Whether the pages from `first` to before `end` are resident. If not, they are being fetched. */
 bool readahead_probe(struct probe *probe, const struct inode *inode, uint64_t first, uint64_t end);
-/* Records an upcoming access; idempotent. Returns whether it continues a sequential read. */
-bool readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed);
+/* Records an upcoming access; idempotent. */
+void readahead_note(const struct inode *inode, uint64_t first, uint64_t end, bool has_missed);
 
 #endif

@@ -132,7 +132,7 @@ void task_save_bases(struct task *task)
         task->gs_base = loaded_gs = gs_base;
 }
 
-void task_leave(struct thread *thread)
+void task_leave(struct thread *thread, uint64_t now_ns)
 {
     struct task *task = thread->language_state;
     if (thread->state == THREAD_FREE)
@@ -140,7 +140,6 @@ void task_leave(struct thread *thread)
     if (task == NULL)
         return;
     task_save_bases(task);
-    uint64_t now_ns = abi_clock();
     turns_end(thread, now_ns - entered_ns);
     if (thread->priority != 0)
         realtime_end_turn(task, now_ns - entered_ns);

@@ -5,7 +5,6 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
-#include "objects/linux/paging/paging.h"
 #include "objects/linux/process/dirtying.h"
 #include "objects/linux/process/realtime.h"
 #include "objects/linux/process/side_table.h"
@@ -47,8 +46,8 @@ struct throttle {
     uint64_t contended_until_ns, reported_until_ns; /* 0: over */
     uint64_t control_until_ns;                      /* strict, for a late real-time thread */
     struct abi_throttled last;
-    uint64_t has_request; /* one has come in since a bulk reader last made way */
-    uint64_t timer_ns;    /* the first expiry of any timer, as this round began */
+    uint64_t unused;
+    uint64_t timer_ns; /* the first expiry of any timer, as this round began */
     uint64_t reserved[2];
     struct throttle_task tasks[THREADS_PROGRAM_STATIC];
 };
@@ -108,8 +107,6 @@ void throttle_poll(uint64_t now_ns)
     if ((all->turns_left > 0 || all->reported_until_ns != 0) &&
         all->contended_until_ns < now_ns + CONTENDED_NS && request_waits())
         all->contended_until_ns = now_ns + CONTENDED_NS;
-    if (!all->has_request && paging_is_active() && request_waits())
-        all->has_request = true;
     if (all->contended_until_ns != 0 && now_ns >= all->contended_until_ns)
         all->contended_until_ns = 0;
     if (all->reported_until_ns != 0 && now_ns >= all->reported_until_ns) {
@@ -320,21 +317,6 @@ void throttle_wait(void)
         hold(task, (uint64_t)abi_call(ABI_CALL_COMMIT, 0, 0, 0));
     else if (wait == DIRTYING_WAIT_OLDEST)
         hold(task, all->backlog.committed + 1);
-}
-
-/* The first yield lets the request in, which puts its server behind this task in the queue. The
- * kernel would hold the reply to gather more, because this task keeps the world busy. */
-void throttle_bulk_reader(void)
-{
-    if (request_waits() && task_turn_ns() >= TURN_BRIEF_NS)
-        thread_yield();
-    if (!STATE(throttle).has_request)
-        return;
-    STATE(throttle).has_request = false;
-    if (threads_first_waiting() != NULL)
-        thread_yield();
-    if (threads_first_waiting() == NULL && abi_frames_wait_for_gate())
-        abi_require(ABI_CALL_COMMIT, 0, 0, 0);
 }
 
 const struct abi_throttled *throttle_last(void)

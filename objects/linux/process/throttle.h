@@ -41,8 +41,6 @@ void throttle_wait(void);
 void throttle_yield(void);
 /* Ends the task's wait, if it is in one. */
 void throttle_excuse(const struct task *task);
-/* From a task that streams a file from the disk: ends its turn early if a request has arrived. */
-void throttle_bulk_reader(void);
 
 /* The process that waited last, if that was recently. Borrowed. */
 const struct abi_throttled *throttle_last(void);

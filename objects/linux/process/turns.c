@@ -116,6 +116,13 @@ static void charge_round(const struct thread *thread, uint64_t now_ns)
     slices.of_control.is_charged = realtime_runs_as_control(thread);
 }
 
+/* For how long a thread may compute before a sleeping one, or a timer, is due. */
+static uint64_t until_sleeper_ns(uint64_t now_ns)
+{
+    const uint64_t due_ns = less(threads_parked_due_ns(), dues_next_ns());
+    return due_ns > now_ns + TURN_FIRST_NS ? due_ns - now_ns : TURN_FIRST_NS;
+}
+
 void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns)
 {
     const bool is_realtime = thread->priority != 0;
@@ -137,6 +144,8 @@ void turns_begin(const struct thread *thread, uint64_t now_ns, uint64_t slice_ns
     uint64_t ns = due_ns < now_ns + ABI_TICK_NS_MIN ? ABI_TICK_NS_MIN : due_ns - now_ns;
     if (ns > TURN_FIRST_NS)
         ns /= 2; /* the kernel does not count its own time: the rest is looked at again */
+    if (!is_realtime && !thread->is_light)
+        ns = less(ns, until_sleeper_ns(now_ns));
     if (ns < TURN_NS)
         slices.due_ns = due_ns;
     if (ns < TURN_NS || slices.is_short)
@@ -152,10 +161,11 @@ void turns_end(const struct thread *thread, uint64_t took_ns)
 void turns_omit_ticks(void)
 {
     const uint64_t until_ns = threads_idle_until_ns();
-    if (until_ns == 0 || thread_current()->priority != 0 || realtime_due_ns() != ABI_NEVER)
+    if (until_ns <= TURN_NS || slices.is_short || thread_current()->priority != 0 ||
+        realtime_due_ns() != ABI_NEVER)
         return;
-    const uint64_t latest_ns = abi_clock() + TURN_ALONE_NS;
-    entry_watch.quiet_until_ns = until_ns < latest_ns ? until_ns : latest_ns;
+    /* The last tick before the deadline begins a turn that ends at it. */
+    entry_watch.quiet_until_ns = less(until_ns - TURN_NS, abi_clock() + TURN_ALONE_NS);
 }
 
 bool turns_is_over(void)
@@ -165,5 +175,10 @@ bool turns_is_over(void)
         return true;
     if (dues_poll_is_due() && threads_have_realtime()) /* the next turn's tick allows for it */
         return true;
-    return slices.is_short && own == 0 && abi_clock() >= slices.due_ns;
+    if (!slices.is_short && threads_light_waits() && own == 0 && !thread_current()->is_light) {
+        slices.due_ns = ABI_NEVER; /* not at once: a pipe's writer would switch at each write */
+        set_tick(TURN_FIRST_NS);
+    }
+    return slices.is_short && own == 0 && slices.due_ns != ABI_NEVER &&
+           abi_clock() >= slices.due_ns;
 }

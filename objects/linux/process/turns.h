@@ -8,8 +8,9 @@
  * - Control tasks also have a tighter budget: an eighth, due as soon as RT_THROTTLED_NS is owed.
  *   It does not delay threads above their priority.
  * - While others compute, epochs are closed right after the real-time threads have run.
- * - If no thread has priority, is throttled or waits for a page, a slice is TURN_NS and needs no
- *   kernel call. */
+ * - A thread that computes makes way for one that wakes (objects/core/threads.h): at its deadline,
+ *   but no sooner than after TURN_FIRST_NS. For a frame, the kernel brings the tick forward.
+ * - In all other cases a slice is TURN_NS, and needs no kernel call. */
 #ifndef OBJECTS_LINUX_PROCESS_TURNS_H
 #define OBJECTS_LINUX_PROCESS_TURNS_H
 
@@ -35,7 +36,7 @@ void turns_omit_ticks(void);
 /* The time used of the current slice (task.c). */
 uint64_t task_turn_ns(void);
 
-/* Whether a real-time thread should preempt the running one. Cheap. */
+/* Whether the running thread should make way now. If it should soon, this sets the tick. Cheap. */
 bool turns_is_over(void);
 
 #endif

@@ -114,6 +114,14 @@ void node_world_stalls(struct node *node, uint64_t for_ns, uint64_t address)
     world_stalled_ns = for_ns;
 }
 
+bool world_has_overdue_frame;
+
+bool node_world_frame_is_overdue(const struct node *node, uint64_t computed_ns)
+{
+    (void)node, (void)computed_ns;
+    return world_has_overdue_frame;
+}
+
 void node_world_faulted(struct node *node, const char *reason)
 {
     (void)node;

@@ -26,6 +26,9 @@ extern char world_stopped[256];
 /* As node_world_stalls was told last. */
 extern uint64_t world_stalled_ns;
 
+/* What node_world_frame_is_overdue says. */
+extern bool world_has_overdue_frame;
+
 /* The instruction whose misses are told, besides those of programs; 0: none are. */
 extern uint64_t world_probe;
 /* Once evicted, this page cannot be read. */

@@ -416,6 +416,20 @@ static void test_programs_are_not_ticked_before_a_deadline_or_a_frame(void **sta
     assert_true(ticks());
 }
 
+static void test_programs_frame_brings_the_tick_forward(void **state)
+{
+    (void)state;
+    (void)watch_and_tick();
+    (void)leave();
+    programs_heed_frames(NULL, &world_registers);
+    assert_true(world_registers.rip != world_registers.tick_handler);
+    world_has_overdue_frame = true;
+    programs_heed_frames(NULL, &world_registers);
+    world_has_overdue_frame = false;
+    assert_true(world_registers.rip == world_registers.tick_handler);
+    assert_int_equal(world_registers.tick_used_ns, 0);
+}
+
 /* Whether that page is there, and has been written to, is nothing that a program may find out. */
 static void test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys(void **state)
 {
@@ -563,6 +577,7 @@ int main(void)
         TEST(test_programs_watchdog_counts_only_while_there_is_no_progress),
         TEST(test_programs_own_code_learns_that_a_tick_waits_for_it),
         TEST(test_programs_are_not_ticked_before_a_deadline_or_a_frame),
+        TEST(test_programs_frame_brings_the_tick_forward),
         TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys),
         TEST(test_programs_that_stray_into_own_code_are_still_programs),
         TEST(test_programs_counter_is_the_worlds_clock),

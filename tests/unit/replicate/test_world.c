@@ -649,7 +649,6 @@ static void receive_frames(struct side *host, uint32_t count, uint32_t consumed)
 {
     uint8_t frame[ABI_FRAME_BYTES_MAX];
     memset(frame, 7, sizeof frame);
-    frame[12] = 8, frame[13] = 0, frame[23] = 6; /* TCP over IPv4 */
     for (; count > 0; count--) {
         world_frame_received(host->world, frame, sizeof frame);
     }
@@ -696,60 +695,64 @@ static void test_world_expendable_frame_is_sent_whole_but_not_again_after_a_fail
     assert_int_equal(sides->last_frame_byte, 8);
 }
 
-static struct side *begin_bulk_transfer(struct sides *sides)
+static void test_world_that_waits_during_a_transfer_is_frozen_at_once(void **state)
 {
+    struct sides *sides = *state;
     struct side *host = serve_programs(sides);
-    receive_frames(host, 100, 100);
-    wait_and_settle(host);
-    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
-    assert_true(wait_call(host, 0));
-    return host;
+    for (uint32_t round = 1; round <= 3; round++) {
+        receive_frames(host, 70, 70 * round);
+        produce_frame(host, ANSWERS + round, 1);
+        wait_and_settle(host);
+        assert_int_equal(side_facts(host).in_flight, 1);
+        sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
+        assert_true(wait_call(host, 0));
+    }
 }
 
-static void test_world_awaits_more_frames_only_during_a_bulk_transfer(void **state)
+/* The world takes one ring of frames, which must be numbered from *next on. */
+static void consume_numbered(struct side *host, uint32_t *next)
 {
-    struct sides *sides = *state;
-    struct side *host = begin_bulk_transfer(sides);
-    produce_frame(host, ANSWERS + 1, 1);
-    wait_and_settle(host);
-    assert_int_equal(side_facts(host).in_flight, 0);
-    sides_pass(sides, BULK_WAITING_MS);
-    side_settle(host);
-    assert_int_equal(side_facts(host).in_flight, 1);
-    sides_commit(sides, host, &sides->side[1], SIDES_LOG_MAX);
-    assert_true(wait_call(host, 0));
-    produce_frame(host, ANSWERS + 2, 1);
-    wait_and_settle(host);
-    assert_int_equal(side_facts(host).in_flight, 1);
+    for (const uint32_t end = host->world->receive_produced; *next != end; ++*next) {
+        struct abi_frame_slot slot;
+        const uint64_t at = ABI_RECEIVE_ADDRESS + *next % ABI_FRAME_SLOTS * sizeof slot;
+        assert_int_equal(image_read(world_image(host->world), at - ABI_WORLD_BASE, &slot, sizeof slot),
+                         STATUS_OK);
+        assert_int_equal(slot.bytes, 60 + *next % 50);
+        assert_memory_equal(slot.frame + slot.bytes - sizeof *next, next, sizeof *next);
+    }
+    assert_true(side_poke(host,
+                          ABI_RING_STATE_ADDRESS + offsetof(struct abi_ring_state, receive_consumed),
+                          next, sizeof *next));
+    world_deliver_frames(host->world);
 }
 
-static void test_world_awaits_no_more_frames_after_a_whole_window(void **state)
+static void test_world_queue_is_bounded_in_bytes_and_keeps_the_order(void **state)
 {
-    struct sides *sides = *state;
-    struct side *host = begin_bulk_transfer(sides);
-    for (uint32_t i = 1; i <= BULK_WINDOW_FRAMES; i++) {
-        produce_frame(host, ANSWERS + i, 1);
+    struct side *host = serve_programs(*state);
+    uint32_t sent = 0, next = 0;
+    for (uint64_t full = 1; full <= 100; full++) { /* it wraps twice */
+        for (; side_facts(host).frames_dropped < full; sent++) {
+            uint8_t frame[128] = {0};
+            memcpy(frame + 60 + sent % 50 - sizeof sent, &sent, sizeof sent);
+            world_frame_received(host->world, frame, 60 + sent % 50);
+        }
+        assert_in_range(--sent - next, WORLD_QUEUE_BYTES / 128, WORLD_QUEUE_BYTES / 60);
+        consume_numbered(host, &next);
     }
-    wait_and_settle(host);
-    assert_int_equal(side_facts(host).in_flight, 1);
+    while (next != sent) {
+        consume_numbered(host, &next);
+    }
 }
 
-static void test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving(void **state)
+static void test_world_frame_waits_for_a_part_of_a_commit(void **state)
 {
     struct sides *sides = *state;
-    struct side *host = begin_bulk_transfer(sides);
-    for (uint32_t i = 1; i <= 3; i++) { /* the node stalls after each frame */
-        produce_frame(host, ANSWERS + i, 1);
-        side_settle(host);
-        sides_pass(sides, GATHER_MS_MAX);
-        side_settle(host);
-        assert_int_equal(side_facts(host).in_flight, 0);
-    }
-    for (unsigned i = 0; i < BULK_RUNNING_MS; i++) {
-        sides_pass(sides, 1);
-        side_settle(host);
-    }
-    assert_int_equal(side_facts(host).in_flight, 1);
+    struct side *host = serve_programs(sides);
+    const uint64_t wait_ns = host->world->commit_ns / FRAME_WAIT_PARTS;
+    assert_false(world_frame_is_overdue(host->world, wait_ns));
+    receive_frames(host, 1, 0);
+    assert_false(world_frame_is_overdue(host->world, wait_ns - 1));
+    assert_true(world_frame_is_overdue(host->world, wait_ns));
 }
 
 static void test_world_page_that_is_written_in_each_epoch_does_not_fault(void **state)
@@ -848,9 +851,9 @@ int main(void)
         TEST(test_world_output_waits_for_the_commit_of_its_epoch),
         TEST(test_world_replicates_only_the_frames_that_it_has_not_consumed),
         TEST(test_world_expendable_frame_is_sent_whole_but_not_again_after_a_failover),
-        TEST(test_world_awaits_more_frames_only_during_a_bulk_transfer),
-        TEST(test_world_awaits_no_more_frames_after_a_whole_window),
-        TEST(test_world_at_work_on_a_window_is_frozen_only_when_it_stops_moving),
+        TEST(test_world_that_waits_during_a_transfer_is_frozen_at_once),
+        TEST(test_world_queue_is_bounded_in_bytes_and_keeps_the_order),
+        TEST(test_world_frame_waits_for_a_part_of_a_commit),
         TEST(test_world_page_that_is_written_in_each_epoch_does_not_fault),
         TEST(test_world_that_filled_its_ring_is_woken_when_a_quarter_is_free),
         TEST(test_world_takeover_sends_again_what_its_image_does_not_call_released),
