@@ -10,6 +10,7 @@ import json
 import os
 import subprocess
 import tempfile
+import time
 from unittest import mock
 
 from instruments import Metrics, require_host, started_cluster  # first: it finds tests/qemu
@@ -18,12 +19,14 @@ import native
 import native_servers
 import own_time
 import servers
+from distance import far_away
 from lab import ROOT, wait_until
 from report import show_ns
 
 BUILD = os.path.join(ROOT, "build", "bench")
 PLACES = {"ram": "/dev/shm", "disk": BUILD}
 ECHO_PORT = 9000
+FAR_S = 0.06  # a round trip
 PAUSE_US = 5000  # between the requests that are timed beside busy loops, on average
 FUNCTIONS_SHOWN = int(os.environ.get("FUNCTIONS", "0"))
 
@@ -45,11 +48,13 @@ def disks_in(place):
         yield
 
 
-def round_trips(kind, address, connections, seconds, *options):
-    port = str(address[1]) if isinstance(address, tuple) else address.rpartition(":")[2]
-    return json.loads(subprocess.check_output(
-        [f"{BUILD}/round_trips", kind, port, *map(str, (connections, seconds, *options))],
-        timeout=seconds + servers.READY_S))
+def client(kind, address, *options):
+    port = address[1] if isinstance(address, tuple) else address.rpartition(":")[2]
+    return [f"{BUILD}/round_trips", kind, *map(str, (port, *options))]
+
+
+def round_trips(*how):
+    return json.loads(subprocess.check_output(client(*how), timeout=servers.READY_S))
 
 
 def show_functions(seconds, node, count):
@@ -147,6 +152,28 @@ def measure_busy_loops(peers, place):
                 f"{busy['ratio']:.1f} times as long")
 
 
+def measure_distance(peers, place):
+    """A fourth node is far away, and becomes a voter together with a fifth."""
+    with (disks_in(place), echo_server() as (cluster, _),
+          far_away(cluster, 4, FAR_S) as delayed,
+          subprocess.Popen(client("echo", cluster.forward(ECHO_PORT), 1, servers.READY_S),
+                           stdout=subprocess.DEVNULL) as load):
+        try:
+            began = time.monotonic()
+            delayed.command("node", "add", "--spare")
+            cluster.command("node", "add")
+            added = time.monotonic()
+            cluster.command("move", 4)
+            moved = time.monotonic()
+            if load.poll() is not None:
+                raise AssertionError("the client has ended")
+        finally:
+            load.kill()
+    peers.add("native", f"{place:<4} a node {FAR_S * 1000:.0f} ms away, under load: it votes after "
+              f"{added - began:.1f} s; a move to it takes {moved - added:.1f} s",
+              place=place, work="distance", add_s=added - began, move_s=moved - added)
+
+
 def measure_redis(peers, place):
     seconds, cases = run_s(peers), (1, 32)
     with disks_in(place):
@@ -193,4 +220,5 @@ def measure_postgres(peers, place):
 
 MEASUREMENTS = [(f"native-{place}-{name}", measure, place) for place in PLACES
                 for name, measure in (("echo", measure_echo), ("loops", measure_busy_loops),
-                                      ("redis", measure_redis), ("postgres", measure_postgres))]
+                                      ("distance", measure_distance), ("redis", measure_redis),
+                                      ("postgres", measure_postgres))]

@@ -19,21 +19,21 @@ OWN_PARTS = (NODE, LAYER, PROGRAMS)
 
 
 def symbols(*files):
-    table = subprocess.check_output(["nm", *files], text=True, stderr=subprocess.DEVNULL)
-    return sorted((int(at, 16), name) for at, name in re.findall(r"(\w+) [tT] (.*)", table))
+    """The start, end and name of each function."""
+    table = subprocess.check_output(["nm", "-S", *files], text=True, stderr=subprocess.DEVNULL)
+    return [(int(at, 16), int(at, 16) + int(size, 16), name)
+            for at, size, name in re.findall(r"(\w+) (\w+) [tTW] (.*)", table)]
 
 
 @functools.cache
 def functions():
-    """The address, end, part and name of each function of a native node and the Linux layer."""
+    """The same, with the part, for a native node and the Linux layer."""
     stand_ins = glob.glob(f"{ROOT}/build/host/tests/native/**/*.o", recursive=True)
-    theirs = {name for _, name in symbols(*stand_ins)}
-    table = []
-    for program, part in ("native-node", NODE), ("linux.elf", LAYER):
-        found = symbols(f"{ROOT}/build/{program}")
-        table += [(start, end, STAND_INS if part == NODE and name in theirs else part, name)
-                  for (start, name), (end, _) in zip(found, found[1:], strict=False)]
-    return sorted(table)
+    theirs = {name for _, _, name in symbols(*stand_ins)}
+    return sorted([(start, end, STAND_INS if name in theirs else NODE, name)
+                   for start, end, name in symbols(f"{ROOT}/build/native-node")]
+                  + [(start, end, LAYER, name)
+                     for start, end, name in symbols(f"{ROOT}/build/linux.elf")])
 
 
 def place_of(address):

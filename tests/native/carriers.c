@@ -11,7 +11,7 @@
 #include "tests/native/interrupts.h"
 #include "tests/native/ring3.h"
 
-enum { CARRIERS = 12, KERNEL_STACK_WORDS = KERNEL_STACK_BYTES / sizeof(uintptr_t) };
+enum { CARRIERS = 40, KERNEL_STACK_WORDS = KERNEL_STACK_BYTES / sizeof(uintptr_t) };
 
 static struct carrier {
     long process;
