@@ -7,7 +7,7 @@
  *   revoke   ids                        those of them that existed
  *   link     path, address, token?      null
  *   unlink   path                       null
- *   list                                {grants, links}, as in docs/object-links.md */
+ *   list                                {grants, links}, as in docs/object-protocol.md */
 #ifndef EIDOLON_OBJECT_LINKS_H
 #define EIDOLON_OBJECT_LINKS_H
 

@@ -1,4 +1,4 @@
-"""`eidolon.update`: moves the instances of earlier classes to a new one (docs/object-updates.md).
+"""`eidolon.update`: moves the instances of earlier classes to a new one (docs/objects.md).
 
 1. A `Transaction` does all that can fail, and records how to undo it. Ctrl-C reaches it.
 2. Its `undo` or `finish` follows, with signals deferred.

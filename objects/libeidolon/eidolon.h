@@ -1,4 +1,4 @@
-/* libeidolon: calls and serves objects from C. The guide is object-languages.md.
+/* libeidolon: calls and serves objects from C. The guide is object-protocol.md.
  *
  *     cc program.c $(pkg-config --cflags --libs eidolon)
  *

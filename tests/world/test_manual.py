@@ -9,7 +9,7 @@ from world import TOP, World
 class ManualTest(unittest.TestCase):
     def test_examples_print_what_the_manual_says(self):
         examples = []
-        for name in "python.md", "objects.md", "object-updates.md", "object-applications.md":
+        for name in "python.md", "objects.md", "object-applications.md":
             with open(os.path.join(TOP, "docs", name)) as page:
                 examples += doctest.DocTestParser().get_examples(page.read())
         self.assertGreater(len(examples), 15)

@@ -1,4 +1,4 @@
-"""`object grant` and `object link` between two clusters (docs/object-links.md)."""
+"""`object grant` and `object link` between two clusters (docs/object-protocol.md)."""
 import os
 import socket
 import time

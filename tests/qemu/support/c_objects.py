@@ -1,4 +1,4 @@
-"""Programs on libeidolon, compiled as docs/object-languages.md says."""
+"""Programs on libeidolon, compiled as docs/object-protocol.md says."""
 
 import os
 import shlex
