@@ -1,4 +1,4 @@
-/* The world ABI, version 2: threads of programs on a node's other cores (docs/cores.md).
+/* The world ABI, version 2: threads of programs on a node's other cores (docs/system.md).
  *
  * The world's own code runs on core 0 alone. It may *lend* a thread to another core, by a slot in
  * its memory. That core delivers no events: it stops the thread before any instruction that needs

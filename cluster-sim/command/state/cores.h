@@ -1,4 +1,4 @@
-/* The number of cores of a cluster's nodes (docs/cores.md). */
+/* The number of cores of a cluster's nodes (docs/system.md). */
 #ifndef EIDOLON_COMMAND_CORES_H
 #define EIDOLON_COMMAND_CORES_H
 

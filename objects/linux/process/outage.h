@@ -1,4 +1,4 @@
-/* EIDOLON_MAX_OUTAGE (docs/outages.md): kills processes after an outage beyond their limit.
+/* EIDOLON_MAX_OUTAGE (docs/control.md): kills processes after an outage beyond their limit.
  *
  * The kernel knows only the shortest limit (include/abi_outages.h). That is raised only after an
  * outage, and not at an exit, because the output of a process outlives it. */

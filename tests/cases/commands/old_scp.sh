@@ -1,5 +1,5 @@
 #!/bin/sh
-# scp of OpenSSH before 9.0 (here: -O) needs nothing in the system (docs/ssh.md).
+# scp of OpenSSH before 9.0 (here: -O) needs nothing in the system (docs/programs.md).
 . "$(dirname "$0")/common"
 "$eidolon" ssh "$cluster" --config >"$scratch/config"
 echo hello >"$scratch/case-scp"

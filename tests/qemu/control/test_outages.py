@@ -1,4 +1,4 @@
-"""EIDOLON_MAX_OUTAGE (docs/outages.md). The process `plain` has no limit, and shows what would
+"""EIDOLON_MAX_OUTAGE (docs/control.md). The process `plain` has no limit, and shows what would
 happen without one. tests/unit/replicate/test_node_outage.c has the cases with wrong clocks."""
 
 import contextlib

@@ -1,4 +1,4 @@
-"""The example of docs/control-runtimes.md, through failovers and outages.
+"""The example of docs/control.md, through failovers and outages.
 
 `make test-long` runs it with EIDOLON_KILLS=30 and EIDOLON_OUTAGES=5."""
 
@@ -175,7 +175,7 @@ class Tank(Scenario):
 @release
 class Guide(TestCase):
     def test_guide_as_printed_keeps_the_plant_running_and_then_stopped(self):
-        steps = transcript.run(self, "docs/control-runtimes.md")
+        steps = transcript.run(self, "docs/control.md")
         values = [step for step in steps if "$url running" in step.command]
         self.assertEqual(len(values), 2)
         self.assertEqual([step.output for step in values], [step.shown for step in values])
