@@ -1,4 +1,4 @@
-"""Real-time scheduling (docs/scheduling.md). alone/realtime.c has the cases."""
+"""Real-time scheduling (docs/linux.md). alone/realtime.c has the cases."""
 
 import os
 import unittest

@@ -104,7 +104,7 @@ const struct call calls[CALLS] = {
     FULL(getpeername),
     FULL(socketpair),
     PARTIAL(setsockopt, "No IP options, `IP_HDRINCL` or `MCAST_MSFILTER`. Some options differ: see "
-                        "[Sockets](sockets.md#options)."),
+                        "[Sockets](linux.md#socket-options)."),
     PARTIAL(getsockopt, "`TCP_INFO` has no totals of segments or retransmissions, and no rates. "
                         "No `SO_PEERSEC`."),
     PARTIAL(clone, "No time namespaces (EPERM); `CLONE_NEWUSER` only drops "

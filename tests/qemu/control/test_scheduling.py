@@ -1,4 +1,4 @@
-"""Real-time scheduling on nodes (docs/scheduling.md)."""
+"""Real-time scheduling on nodes (docs/linux.md)."""
 
 import errno
 import re

@@ -1,4 +1,4 @@
-"""The guestbook of docs/compose-recipes.md, backed up incrementally while a client writes.
+"""The guestbook of docs/compose.md, backed up incrementally while a client writes.
 
 A part of `make test-long`. Building the images needs root."""
 

@@ -1,4 +1,4 @@
-"""The recipes of docs/compose-recipes.md, used by Chromium while the leader is killed.
+"""The recipes of docs/compose.md, used by Chromium while the leader is killed.
 
 A part of `make test-long`. Building the images needs root. EIDOLON_FAULTS is the number of kills.
 The test repeats no request: each must succeed, and be stored exactly once."""
