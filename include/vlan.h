@@ -1,4 +1,4 @@
-/* A world's second IPv4 address, on an IEEE 802.1Q VLAN (docs/vlan.md).
+/* A world's second IPv4 address, on an IEEE 802.1Q VLAN (docs/networking.md).
  *
  * The owner sets it in the boot module (boot_network.h), and the node copies it to the ABI page.
  * Frames in the world's rings have no tag: one belongs to the VLAN if its sender's address is in

@@ -1,4 +1,4 @@
-/* The self-check's report (docs/self-check.md). The installer writes its first lines, and
+/* The self-check's report (docs/bare-metal.md). The installer writes its first lines, and
  * `eidolon check` adds the rest.
  *
  * All text is printable ASCII, whatever the firmware, a disk or the installer has supplied. */

@@ -77,7 +77,8 @@ static enum outcome write_installer(const struct arguments *arguments)
     TRY(boot_medium_write(&medium));
     progress("%s boots the installer by BIOS and by UEFI; it holds no keys", medium.shown);
     if (medium.is_netboot) {
-        progress("serve it by TFTP; the boot files are bios.0 and uefi.efi (see docs/netboot.md)");
+        progress("serve it by TFTP; the boot files are bios.0 and uefi.efi "
+                 "(see docs/bare-metal.md)");
     }
     return OUTCOME_OK;
 }

@@ -1,4 +1,4 @@
-"""Key rotation, administrators, and the recovery from a lost key (docs/keys.md)."""
+"""Key rotation, administrators, and the recovery from a lost key (docs/security.md)."""
 
 import fcntl
 import json

@@ -1,4 +1,4 @@
-"""A world on hosts with a second address on a VLAN (docs/vlan.md), and a device there."""
+"""A world on hosts with a second address on a VLAN (docs/networking.md), and a device there."""
 
 import glob
 import os

@@ -94,7 +94,7 @@ def remove_node(operator, directory):
 
 @operation("node replace", nodes=3)
 def replace_node(operator, directory):
-    """Another directory follows only while it knows a host that stays (docs/keys.md)."""
+    """Another directory follows only while it knows a host that stays (docs/security.md)."""
     def identity(node):
         if node in operator.nodes():
             lines = operator.must("node", "manage", directory, node, "status")
