@@ -2,7 +2,7 @@
  *
  * A command normally ends by itself first, with a better message. This is the bound for when a
  * node, a host, the background process or the reader of its output hangs. No cleanup runs but for
- * the terminal's settings: every command may be killed and repeated (docs/data-loss.md).
+ * the terminal's settings: every command may be killed and repeated (docs/command.md).
  * The module owns alarm(2) and SIGALRM. */
 #ifndef EIDOLON_COMMAND_BASE_DEADLINE_H
 #define EIDOLON_COMMAND_BASE_DEADLINE_H

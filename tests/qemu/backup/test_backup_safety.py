@@ -59,7 +59,7 @@ class Nightly(Safety):
     def night(self):
         """Runs the manual's unit."""
         steps = re.findall(r"^ExecStart=(.*)",
-                           Path(ROOT, "docs/incremental-backups.md").read_text(), re.M)
+                           Path(ROOT, "docs/backup.md").read_text(), re.M)
         job = " && ".join(steps).replace("offsite:vault", "offsite")
         return subprocess.run(
             job.replace(".vault-words", "passphrase"), shell=True, cwd=self.place, text=True,

@@ -412,7 +412,7 @@ class Table(fakes.FakeTestCase):
 
     def test_each_command_is_in_the_page_on_data_loss(self):
         """Either with what it destroys, or among those that destroy nothing."""
-        with open(os.path.join(ROOT, "docs", "data-loss.md")) as file:
+        with open(os.path.join(ROOT, "docs", "command.md")) as file:
             page = " ".join(file.read().split())
         missing = [name for name in forms() if not re.search(rf"`{name}(`| [^a-z])", page)]
         self.assertEqual(missing, [])

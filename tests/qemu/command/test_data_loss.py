@@ -1,4 +1,4 @@
-"""Commands that delete or overwrite (docs/data-loss.md) cost nothing that they were not asked for:
+"""Commands that delete or overwrite (docs/command.md) cost nothing that they were not asked for:
 with a wrong argument, in a copied directory, on a full disk, and when they are interrupted."""
 
 import filecmp

@@ -1,4 +1,4 @@
-"""Commands and policies that replace data, on a host file system that is full (docs/data-loss.md).
+"""Commands and policies that replace data, on a host file system that is full (docs/command.md).
 Each must keep what exists, and succeed when there is space again."""
 
 import os

@@ -1,4 +1,4 @@
-"""Commands that delete or overwrite (docs/data-loss.md), killed at any time or run in a copy of the
+"""Commands that delete or overwrite (docs/command.md), killed at any time or run in a copy of the
 directory. Each leaves the old state or the new one, and can be repeated."""
 
 import glob

@@ -22,7 +22,7 @@ struct node_past {
     uint64_t memory_room;               /* the node's capacity for it; 0: not reported */
     uint64_t disk_bytes, free_bytes;    /* disk used (0: not reported); free in its page store */
     /* How many restore points are on no disk, and the oldest one's number. Counts only named ones
-     * and undo points, which are taken before a rewind, upgrade or the like (docs/history.md). */
+     * and undo points, which are taken before a rewind, upgrade or the like (docs/backup.md). */
     unsigned lost_points, oldest_lost;
     uint64_t oldest_point_ms; /* of the restore points that are not lost */
     unsigned cold_point;      /* the old world of an unfinished cold reboot; 0: none */
