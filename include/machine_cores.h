@@ -1,4 +1,4 @@
-/* What replicate/ knows of threads on other cores (kernel/cores/lending.h, docs/cores-design.md).
+/* What replicate/ knows of threads on other cores (kernel/cores/lending.h, docs/design.md).
  *
  * Another core may handle a page fault of its thread, as one event under the *node lock*. Core 0
  * holds that lock except in ring 3, while halted, and where it calls `unlock`. */

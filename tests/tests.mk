@@ -1,4 +1,4 @@
-# How test programs are built, and the goals that run tests and linters (docs/testing.md).
+# How test programs are built, and the goals that run tests and linters (docs/hacking.md).
 
 .PHONY: test test-slow test-all test-selected
 .PHONY: test-docs test-runners test-build test-unit test-modules test-world test-linux test-fuzz fuzz

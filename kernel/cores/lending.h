@@ -1,4 +1,4 @@
-/* Runs the threads that a world lends to other cores (include/abi_cores.h, docs/cores-design.md).
+/* Runs the threads that a world lends to other cores (include/abi_cores.h, docs/design.md).
  *
  * Portable, above kernel/cores/hardware.h, and without globals. All functions except lending_step
  * are for core 0. replicate/ reaches it through include/machine_cores.h. */

@@ -9,7 +9,7 @@
  * A *hot* page stays writable from epoch to epoch; its dirty bits tell whether it was written.
  * The shadow of a page that an epoch has changed is kept until the commit, to undo that epoch.
  *
- * The image is a cache of its source (docs/paging.md). Any call that can give a page a frame can
+ * The image is a cache of its source (docs/storage.md). Any call that can give a page a frame can
  * evict others, except those that are unsaved, DIRTY, FROZEN, held or reserved. Such calls fail as
  * image_fetch does. No cost depends on the world's size.
  *

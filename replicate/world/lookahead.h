@@ -1,4 +1,4 @@
-/* Other cores work ahead of the event loop on a series of batches (docs/cores-design.md).
+/* Other cores work ahead of the event loop on a series of batches (docs/design.md).
  *
  * The loop goes through the batches in order. It uses a job's result if it is ready, and otherwise
  * does the work itself, as with one core. So it never waits, and may abandon a series at any time.

@@ -1,4 +1,4 @@
-/* A world whose pages are not all in memory (include/abi_paging.h, docs/paging.md).
+/* A world whose pages are not all in memory (include/abi_paging.h, docs/storage.md).
  *
  * Owns the reads that are under way for the world. A miss never blocks the node, and nothing here
  * writes into the world. Called by replicate/node, from the event loop only. */

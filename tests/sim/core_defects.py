@@ -1,4 +1,4 @@
-"""Defects that each break a rule of docs/cores-design.md. defects.py adds them to its list."""
+"""Defects that each break a rule of docs/design.md. defects.py adds them to its list."""
 
 LENDING = "kernel/cores/lending.c"
 WORLD = "replicate/world/world_cores.c"

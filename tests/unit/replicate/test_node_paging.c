@@ -1,4 +1,4 @@
-/* Whole nodes whose pools are smaller than their world (docs/paging.md). */
+/* Whole nodes whose pools are smaller than their world (docs/storage.md). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
