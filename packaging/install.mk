@@ -12,7 +12,7 @@
 #   lib/eidolon/demo/              `eidolon demo`
 #   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
 #   share/man, share/bash-completion, share/zsh     made of `eidolon help`
-#   share/doc/eidolon/             manual, licences, and how our QEMU is built
+#   share/doc/eidolon/             manual, examples, licences, and how our QEMU is built
 
 # An empty PREFIX is /usr/local, too.
 PREFIX ?=
@@ -21,6 +21,7 @@ prefix = $(DESTDIR)$(or $(PREFIX),/usr/local)
 
 release := $(subst $(space),.,$(strip $(shell sed -n 's/^#define RELEASE_M[AI][JN]OR //p; s/^#define RELEASE_PATCH //p' include/release.h)))
 from_help := $(addprefix $(build)/packaging/,eidolon.1 completion.bash completion.zsh)
+manual := $(wildcard $(addprefix docs/*.,md gif png svg))
 demo_files := cluster-sim/demo cluster-sim/demo_cluster.py
 
 # The texts that third-party/LICENCES.md names for what is compiled in.
@@ -61,7 +62,11 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
 	$(quiet)install -m 644 $(build)/packaging/completion.zsh "$(prefix)/$(ZSH_FUNCTIONS)/_eidolon"
-	$(quiet)install -m 644 $(build)/packaging/copyright $(wildcard docs/*.md) "$(prefix)/share/doc/eidolon"
+	$(quiet)install -m 644 $(build)/packaging/copyright $(manual) "$(prefix)/share/doc/eidolon"
+	$(quiet)find docs/examples -type f ! -name '*.tar' ! -name .gitignore | while read -r file; do \
+		install -D -m $$([ -x "$$file" ] && echo 755 || echo 644) "$$file" \
+			"$(prefix)/share/doc/eidolon/$${file#docs/}" || exit; \
+	done
 	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/qemu" $(wildcard cluster-sim/qemu-*.patch cluster-sim/qemu/*) third-party/lock
 
 # By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
