@@ -50,7 +50,8 @@ const struct command_option accel_option = {
     .fallback = "auto"};
 const struct command_option hosts_option = {
     "--hosts", "LIST",
-    .help = "run one node on each of these hosts, as in a,b,root@c; the options below require it",
+    .help = "run one node on each of these hosts, as in a,b,root@c; `migrate` and the options "
+            "below require it",
     .fallback = "all nodes on this machine"};
 const struct command_option world_address_option = {
     "--world-address", "ADDRESS",
