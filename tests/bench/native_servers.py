@@ -79,7 +79,7 @@ def redis():
 
 @contextlib.contextmanager
 def postgres():
-    """Yields the primary's address. servers.load_postgres makes the standbys synchronous."""
+    """Yields the primary's address. servers.load_postgres makes the followers synchronous."""
     with Processes("postgres") as group:
         ports, data = free_ports(3), "var/lib/postgresql/15/main"
         for name, text in (("postgresql.conf", "shared_buffers = 128MB\n"), ("pg_ident.conf", ""),
