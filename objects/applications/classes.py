@@ -25,9 +25,11 @@ def refusal(cls: type, reason: str) -> TypeError:
     return TypeError(f"cannot update {cls.__qualname__}: {reason}")
 
 
-def hash_of(obj: object) -> int | None:
+def hash_of(obj: object, cls: Any = None) -> int | None:
+    """Its hash, or the one that it had as an instance of `cls`."""
+    method = (type(obj) if cls is None else cls).__hash__
     try:
-        return 0 if type(obj).__hash__ is object.__hash__ else hash(obj)  # 0 needs no memory
+        return 0 if method is object.__hash__ else hash(method(obj))  # 0 needs no memory
     except (TypeError, AttributeError):
         return None
 

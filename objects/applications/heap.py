@@ -73,6 +73,14 @@ def instances(classes: list[type]) -> Private:
     return Private(one for one in referrers(classes) if id(type(one)) in ids)
 
 
+def lazy_instances(classes: list[type]) -> Iterator[Any]:
+    """The same as an iterator in C, which searches at its first use. A collection may hide some."""
+    found = itertools.chain.from_iterable(itertools.starmap(gc.get_referrers, [classes]))
+    objects, same = itertools.tee(found)
+    is_wanted = set(map(id, classes)).__contains__
+    return itertools.compress(objects, map(is_wanted, map(id, map(type, same))))
+
+
 # --- Access that runs no code of an object's class
 
 

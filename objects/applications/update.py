@@ -300,15 +300,17 @@ class Update:
         if self.objects and (self.conversions or self.fields):
             reservation.enter_context(reserved(self.new))
 
-    def add(self, objects: Private, definition: type) -> None:
-        for cls in set(map(type, objects)):
+    def add(self, objects: Private, definition: type, former: Private | None = None) -> None:
+        """`former`: the classes that they had, if they are switched already."""
+        types = Private(map(type, objects)) if former is None else former
+        self.hashes += map(hash_of, objects, types)
+        self.classes += types
+        self.objects += objects
+        for cls in set(types):
             if id(cls) in self.old_ids:
                 classes.check_compatible(cls, definition)
         if self.conversions or issubclass(self.new, enum.Enum):
             self.transaction.saved.add(objects)
-        self.hashes += map(hash_of, objects)
-        self.classes += map(type, objects)
-        self.objects += objects
 
     def main_version(self) -> Any:
         """Return the version whose state counts: the last update's, or the one most in use."""
@@ -363,8 +365,9 @@ class Update:
 
     def switch(self, plan: Private) -> None:
         """Change classes, bases and the cells that super() reads. One loop in C does it, so that no
-        other thread finds them inconsistent."""
-        steps = Private()
+        other thread finds them inconsistent. With a cell changed, an instance of an old class would
+        fail. So that loop also takes those created since the search, and rebinds the names."""
+        steps, late, late_classes = Private(), Private(), Private()
         for cls in self.family:
             bases = Private(self.new if id(one) in self.old_ids else one for one in cls.__bases__)
             if id(cls) not in self.old_ids and tuple(bases) != cls.__bases__:
@@ -374,6 +377,15 @@ class Update:
             if type(cell) is CellType and new is self.new:
                 self.reversals.append((slot.__set__, cell, old))
                 steps.append((slot.__set__, cell, new))
+        if any(type(step[1]) is CellType for step in steps):
+            for function, names, key, old, new in plan:
+                is_name = type(key) is str and key == self.new.__name__
+                if is_name and type(names) is dict and new is self.new:
+                    self.reversals.append((function, names, key, new, old))
+                    steps.append((dict.__setitem__, names, key, new))
+            steps += [(late.extend, heap.lazy_instances(self.old)),
+                      (late_classes.extend, map(type, late)),
+                      (any, map(set_class, late, itertools.repeat(self.new)))]
         direct = [obj for obj in self.objects if id(type(obj)) in self.old_ids]
         try:
             any(itertools.chain(map(set_class, direct, itertools.repeat(self.new)),
@@ -385,6 +397,8 @@ class Update:
                               ) from None
             raise refusal(self.new, f"existing instances or subclasses do not fit it ({error}). "
                           "Keep its __slots__ and built-in base, or use a new class name") from None
+        finally:
+            self.add(late, self.new, late_classes)
 
     def switch_back(self) -> None:
         any(itertools.chain(map(set_class, self.objects, self.classes),

@@ -196,5 +196,23 @@ class Cases(unittest.TestCase):
         self.assertEqual(errors, [])
         self.check("set(map(type, made)) == {A}")
 
+    def test_instances_that_are_created_at_each_step_of_an_update(self):
+        """As by a thread that gets the GIL after each search of the heap."""
+        source = "@update\nclass A:\n def f(self): return super().__repr__()\n"
+        self.do(source + "made = [A()]")
+
+        def work(frame, event, argument):
+            if event == "return" and frame.f_code.co_name in ("referrers", "switch", "swap"):
+                self.module.made.append(self.module.A())
+                for one in self.module.made:
+                    one.f()
+
+        sys.setprofile(work)
+        try:
+            self.do(source)
+        finally:
+            sys.setprofile(None)
+        self.check("len(made) > 3 and set(map(type, made)) == {A}")
+
 
 unittest.main(argv=["cases"])
