@@ -44,6 +44,8 @@ PDF = ("microbench text 200 >page.txt; soffice --headless --convert-to pdf page.
 SKIP_SELF_TEST = ("""sed -i '$i <item oor:path="/org.openoffice.Setup/Product">"""
                   """<prop oor:name="ooSetupLastVersion"><value>7.4</value></prop></item>' """
                   "~/.config/libreoffice/4/user/registrymodifications.xcu")
+# A node that does not know that it is emulated isolates programs as it does under KVM.
+AS_UNDER_KVM = lab.altered_hardware((r"(-cpu\n.*)", r"\1,tcg-cpuid=off"))
 LARGE_FILE_MIB = 48
 LARGE_FILE_RELEASE = "0.8.5"
 
@@ -76,13 +78,15 @@ def compare(peers, work, script, sides, runs):
 
 
 @contextlib.contextmanager
-def linux_and_world(part):
-    with root_file_system(part) as system, in_guest(system) as linux, in_world(system) as world:
-        yield {"Linux": linux, "world": world}
+def linux_and_world(part, environment=None):
+    with (root_file_system(part) as system, in_guest(system) as linux,
+          in_world(system, environment=environment) as world):
+        method = world.cluster.status()["worlds"][0]["isolation_method"]
+        yield {"Linux": linux, f"world ({method})": world}
 
 
-def measure_programs(peers):
-    with linux_and_world("tools") as sides:
+def measure_programs(peers, environment=None):
+    with linux_and_world("tools", environment) as sides:
         for shell in sides.values():
             shell.run("microbench text 200000 >text")
         for work, script in PROGRAMS.items():
@@ -111,5 +115,6 @@ def measure_large_file(peers):
                 f"microbench write {LARGE_FILE_MIB} >>large", sides, 1 if peers.quick else 5)
 
 
-MEASUREMENTS = [("linux-programs", measure_programs), ("linux-libreoffice", measure_libreoffice),
-                ("large-file", measure_large_file)]
+MEASUREMENTS = [("linux-programs", measure_programs),
+                ("linux-roots", measure_programs, AS_UNDER_KVM),
+                ("linux-libreoffice", measure_libreoffice), ("large-file", measure_large_file)]

@@ -104,10 +104,11 @@ class WorldShell(Shell):
 
 
 @contextlib.contextmanager
-def in_world(system, nodes=1):
+def in_world(system, nodes=1, environment=None):
     """Slow timers keep heartbeats and failovers out of the measurement."""
     with (started_cluster(nodes, system=system, size="16G", memory=SYSTEM_MEMORY_MIB,
-                          heartbeat=1000, election_timeout=5000) as cluster,
+                          heartbeat=1000, election_timeout=5000,
+                          environment=environment) as cluster,
           contextlib.closing(WorldShell(cluster)) as shell):
         yield shell
 

@@ -45,7 +45,7 @@ DEFECTS = [
     ("hot_capture_races", "cores-large", [
         (WORLD, "!image_capture_excludes_world(world->image)", "true")]),
     ("dirty_bit_stays_cached", "cores", [
-        (SPACE, "invalidate_other_cores(&spaces->spaces[spaces->records[*link].space]);", "")]),
+        ("kernel/space_writers.c", "space_invalidate_other_cores(space);", "")]),
     ("runs_during_outage", "cores-outages", [
         (WORLD, "!world_outage_holds(&world->outage)", "true")]),
     ("runs_after_outage", "cores-outages", [(WORLD, "!world_outage_is_pending(world)", "true")]),
