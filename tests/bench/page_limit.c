@@ -13,6 +13,8 @@
 
 enum { ROUNDS = 200, PAGE_BYTES = REPLICATE_PAGE_BYTES };
 
+static volatile uint64_t digest;
+
 static double now_s(void)
 {
     struct timespec now;
@@ -27,7 +29,6 @@ int main(int argc, char **argv)
     if (frames == NULL)
         errx(2, "usage: page_limit PAGES");
     uint8_t *copies = frames + pages * PAGE_BYTES;
-    volatile uint64_t digest = 0;
     double best_s = 1e9;
     memset(frames, 1, 2 * pages * PAGE_BYTES);
     for (unsigned round = 0; round < ROUNDS; round++) {
@@ -36,7 +37,7 @@ int main(int argc, char **argv)
         const double began_s = now_s();
         for (size_t at = 0; at < pages * PAGE_BYTES; at += PAGE_BYTES) {
             if (memcmp(frames + at, copies + at, PAGE_BYTES) != 0) {
-                digest += page_sums_of((uint32_t)(at / PAGE_BYTES), frames + at).hash;
+                digest = digest + page_sums_of((uint32_t)(at / PAGE_BYTES), frames + at).hash;
                 memcpy(copies + at, frames + at, PAGE_BYTES);
             }
         }

@@ -5,7 +5,6 @@
  *
  * The client connects to the loopback address, checks each reply, and prints a line of JSON.
  * `incr` is for Redis; `incr-wait` also waits for one replica. */
-#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
 #include <netinet/tcp.h>
@@ -210,9 +209,9 @@ int main(int argc, char **argv)
     for (long i = 0; i < count; i++) {
         const int fd = watch(MUST(socket(AF_INET, SOCK_STREAM, 0)));
         MUST(connect(fd, (const void *)&address, sizeof address));
-        connections[fd].request = (struct request){
-            .reply_bytes = (uint32_t)number(argc, argv, 5, sizeof(struct request)),
-            .connection = (uint32_t)fd};
+        connections[fd].request =
+            (struct request){.reply_bytes = (uint32_t)number(argc, argv, 5, sizeof(struct request)),
+                             .connection = (uint32_t)fd};
         ask(fd); /* so it is accepted before the time begins */
         while (!receive(fd))
             continue;

@@ -33,9 +33,9 @@ struct way_in {
     unsigned forward_count;
     struct connection connections[COMMAND_CONNECTIONS_MAX];
     unsigned connections_end; /* all from there on are free */
-    struct tunnel *tunnel; /* carries all connections of a cluster on hosts; else NULL */
-    uid_t owner;           /* of the cluster */
-    uint64_t accept_ms;    /* accepting is paused until then */
+    struct tunnel *tunnel;    /* carries all connections of a cluster on hosts; else NULL */
+    uid_t owner;              /* of the cluster */
+    uint64_t accept_ms;       /* accepting is paused until then */
     uint64_t refusal_reported_ms;
     unsigned announcer; /* the port of the world's last ARP broadcast */
     uint64_t announced_ms;

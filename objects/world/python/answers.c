@@ -79,6 +79,7 @@ static int64_t run_next(uint64_t id)
         task = task->next;
     if (task == NULL)
         return -ESRCH;
+    task->thread->is_light = true; /* or a thread that wakes would pass it */
     thread_run_next(task->thread);
     return 0;
 }

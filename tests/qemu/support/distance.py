@@ -51,8 +51,8 @@ def serve(listener, usual, moved, round_trip_s):
 @contextlib.contextmanager
 def far_away(cluster, node, round_trip_s):
     """Yields the cluster, for one command that starts this node. The relay ends with the node."""
-    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
-        usual, moved = f"{cluster.directory}/node{node}/net.sock", f"{folder}/net.sock"
+    with tempfile.TemporaryDirectory() as place, socket.socket(socket.AF_UNIX) as listener:
+        usual, moved = f"{cluster.directory}/node{node}/net.sock", f"{place}/net.sock"
         environment = altered_hardware((rf"node{node}/net\.sock", moved))
         environment["EIDOLON_NEXT_QEMU"] = os.environ.get("EIDOLON_QEMU") or QEMU
         threading.Thread(target=serve, args=(listener, usual, moved, round_trip_s),

@@ -219,7 +219,7 @@ static void test_space_full_records_say_that_the_epoch_has_to_end(void **state)
         show_page(1, HIGH + i * PAGE_BYTES, 3, true);
     }
     assert_false(spaces_have_room(spaces));
-    show_page(1, HIGH + (SPACE_RECORDS_MAX - 1) * PAGE_BYTES, 3, true); /* it stands there already */
+    show_page(1, HIGH + (SPACE_RECORDS_MAX - 1) * PAGE_BYTES, 3, true); /* it is there already */
     writable[3] = false;
     spaces_protect(spaces, 3);
     assert_true(spaces_have_room(spaces));
