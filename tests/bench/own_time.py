@@ -5,6 +5,7 @@ import collections
 import contextlib
 import functools
 import glob
+import itertools
 import os
 import re
 import shutil
@@ -14,26 +15,29 @@ import subprocess
 from lab import ROOT, wait_until
 
 HERTZ = 1000
+FUNCTION_BYTES_MAX = 1 << 20  # a longer gap follows a symbol of the linker's
 NODE, LAYER, PROGRAMS, STAND_INS = "node", "Linux layer", "programs", "stand-ins"
 OWN_PARTS = (NODE, LAYER, PROGRAMS)
 
 
 def symbols(*files):
-    """The start, end and name of each function."""
-    table = subprocess.check_output(["nm", "-S", *files], text=True, stderr=subprocess.DEVNULL)
-    return [(int(at, 16), int(at, 16) + int(size, 16), name)
-            for at, size, name in re.findall(r"(\w+) (\w+) [tTW] (.*)", table)]
+    """The address and name of each function."""
+    table = subprocess.check_output(["nm", *files], text=True, stderr=subprocess.DEVNULL)
+    return sorted((int(at, 16), name) for at, name in re.findall(r"(\w+) [tTW] (.*)", table))
 
 
 @functools.cache
 def functions():
-    """The same, with the part, for a native node and the Linux layer."""
+    """The address, end, part and name of each function of a native node and the Linux layer."""
     stand_ins = glob.glob(f"{ROOT}/build/host/tests/native/**/*.o", recursive=True)
-    theirs = {name for _, _, name in symbols(*stand_ins)}
-    return sorted([(start, end, STAND_INS if name in theirs else NODE, name)
-                   for start, end, name in symbols(f"{ROOT}/build/native-node")]
-                  + [(start, end, LAYER, name)
-                     for start, end, name in symbols(f"{ROOT}/build/linux.elf")])
+    theirs = {name for _, name in symbols(*stand_ins)}
+    table = []
+    for program, part in ("native-node", NODE), ("linux.elf", LAYER):
+        table += [(start, end, STAND_INS if part == NODE and name in theirs else part, name)
+                  for (start, name), (end, _) in itertools.pairwise(
+                      symbols(f"{ROOT}/build/{program}"))
+                  if end - start <= FUNCTION_BYTES_MAX]
+    return sorted(table)
 
 
 def place_of(address):
