@@ -4,6 +4,16 @@
 
 enum { LINE_BYTES = REPLICATE_LINE_BYTES, LINES = REPLICATE_PAGE_BYTES / LINE_BYTES };
 
+/* Loops over thousands of entries would otherwise wait for memory at each. */
+static void prefetch_entry(struct page *const *entries, uint32_t index, uint32_t count)
+{
+    enum { AHEAD = 8 };
+    if (index + AHEAD < count) {
+        __builtin_prefetch(entries[index + AHEAD]);
+        __builtin_prefetch(&entries[index + AHEAD]->rights);
+    }
+}
+
 /* A page that became all zeros takes no room in a delta. */
 static uint32_t changed_in_line(const struct page *entry, uint32_t line)
 {
@@ -71,7 +81,6 @@ static uint32_t first_sample(const struct image *image, uint32_t count)
 
 void image_freeze(struct image *image, struct delta_writer *delta, struct image_hot hot)
 {
-    enum { ENTRIES_AHEAD = 8 };
     const uint32_t count = image->dirty_count;
     CHECK(image->frozen_left == 0);
     if (image->machine->page_take_dirty == NULL || image->unseen_writes > 0) {
@@ -82,7 +91,7 @@ void image_freeze(struct image *image, struct delta_writer *delta, struct image_
     image->freezes++;
     const uint32_t first = first_sample(image, count);
     for (uint32_t i = 0; i < count; i++) {
-        __builtin_prefetch(image->dirty[i + ENTRIES_AHEAD < count ? i + ENTRIES_AHEAD : i]);
+        prefetch_entry(image->dirty, i, count);
         const uint32_t distance = i >= first ? i - first : i + count - first;
         freeze_page(image, image->dirty[i], &hot, distance < HOT_SAMPLE_PAGES);
     }
@@ -174,10 +183,13 @@ void image_capture_page(struct image *image, struct page *entry)
     capture_page(image, entry, NULL);
 }
 
-static void prefetch(const struct page *entry)
+static void prefetch_next(const struct image *image)
 {
-    page_prefetch(entry->frame);
-    page_prefetch(entry->shadow);
+    prefetch_entry(image->frozen, image->frozen_next, image->frozen_count);
+    if (image->frozen_next < image->frozen_count) {
+        page_prefetch(image->frozen[image->frozen_next]->frame);
+        page_prefetch(image->frozen[image->frozen_next]->shadow);
+    }
 }
 
 bool image_capture_step(struct image *image, uint32_t pages_max)
@@ -185,9 +197,7 @@ bool image_capture_step(struct image *image, uint32_t pages_max)
     while (pages_max > 0 && image->frozen_left > 0) {
         CHECK(image->frozen_next < image->frozen_count);
         struct page *entry = image->frozen[image->frozen_next++];
-        if (image->frozen_next < image->frozen_count) {
-            prefetch(image->frozen[image->frozen_next]);
-        }
+        prefetch_next(image);
         if (entry->state == PAGE_FROZEN) {
             capture_page(image, entry, image_jobs_result(image, image->frozen_next - 1));
             pages_max--;
