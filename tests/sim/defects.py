@@ -37,7 +37,7 @@ DEFECTS = [
         "node->machine->world_address_announce(node->machine->context);", "", "placement"),
     own("move_drops_the_queue", "replicate/world/world.c",
         "    world->left_epoch = world->committed;\n",
-        "    world->left_epoch = world->committed;\n    world->queue_count = 0;\n", "handovers:3:3"),
+        "    world->left_epoch = world->committed;\n    world->queue_bytes = 0;\n", "handovers:3:3"),
     own("move_drops_later_frames", "replicate/node/node_world.c",
         " || node_move_takes_frames(node)", "", "handovers:3:3"),
     # -- the timers of dedicated nodes --
