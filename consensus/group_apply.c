@@ -337,7 +337,8 @@ static bool region_nearly_full(const struct group *group)
 
 bool group_log_nearly_full(const struct group *group)
 {
-    return region_nearly_full(group) || group_replay_entries(group) > LOG_REPLAY_ENTRIES_MAX / 4 * 3;
+    return region_nearly_full(group) ||
+           group_replay_entries(group) > LOG_REPLAY_ENTRIES_MAX / 4 * 3;
 }
 
 void group_checkpoint_due(struct group *group, bool due)

@@ -95,7 +95,7 @@ void space_forget(struct spaces *spaces, uint64_t root, uint64_t address, uint64
 void spaces_protect(struct spaces *spaces, uint32_t frame);
 /* Reads and clears the dirty bits of the writable mappings of `frame`. One that has come or gone
  * since the last call counts as written. The caller flushes the TLB, and enters or pins a space
- * again before it runs. O(1), but the first call after that reads those spaces' writable entries. */
+ * again before it runs. O(1), but the first call after that reads their writable entries. */
 bool spaces_take_dirty(struct spaces *spaces, uint32_t frame);
 /* Unmap `frame`, which may be reused at once. O(1) if it has one mapping. All other frames share
  * one pass over the tables, when a space is next entered or looked up. */

@@ -1,7 +1,7 @@
 /* The writable entries of address spaces: their records, and their dirty bits.
  *
  * Many processes may map a frame, so following its records at each freeze would cost a cache miss
- * for each of them. Instead, the dirty bits are collected table by table, of spaces that have run. */
+ * for each of them. Instead, dirty bits are collected table by table, of spaces that have run. */
 #include "include/check.h"
 #include "kernel/space_private.h"
 

@@ -37,7 +37,7 @@ static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "formats are written as
 typedef uint64_t vector __attribute__((vector_size(16), aligned(1), may_alias));
 typedef char byte_vector __attribute__((vector_size(16), aligned(1), may_alias));
 
-/* Without a jump, each of which is expensive under emulation. `bytes`: a constant multiple of 16. */
+/* Without a jump, which is expensive under emulation. `bytes`: a constant multiple of 16. */
 static inline __attribute__((always_inline)) bool differ(const uint8_t *a, const uint8_t *b, size_t bytes)
 {
     vector difference = {0};
@@ -53,7 +53,8 @@ static inline __attribute__((always_inline)) bool differ(const uint8_t *a, const
 static inline __attribute__((always_inline)) uint32_t next_difference(const uint8_t *a, const uint8_t *b, size_t at, size_t bytes)
 {
     while (at < bytes && !differ(a + at, b + at, WINDOW_BYTES)) {
-        for (at += WINDOW_BYTES; at + STRIDE_BYTES <= bytes && !differ(a + at, b + at, STRIDE_BYTES);) {
+        at += WINDOW_BYTES;
+        while (at + STRIDE_BYTES <= bytes && !differ(a + at, b + at, STRIDE_BYTES)) {
             at += STRIDE_BYTES;
         }
     }
@@ -72,7 +73,7 @@ static inline uint64_t bytes_different(const uint8_t *a, const uint8_t *b)
     return ~equal;
 }
 
-/* Find the runs in which `a` and `b` differ; `bytes` is a multiple of WINDOW_BYTES, at most a page. */
+/* Find the runs in which `a` and `b` differ; `bytes` is whole windows, at most a page. */
 WITHIN_A_PAGE static void find_runs(const uint8_t *a, const uint8_t *b, uint32_t bytes, struct run_list *out)
 {
     static_assert(RUN_GAP_BYTES == 4, "`above` and `below` reach as far");

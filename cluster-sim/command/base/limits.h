@@ -88,7 +88,7 @@ enum {
     COMMAND_FORWARDS_MAX = 129,             /* two of them the ways to the terminal and to ssh */
     COMMAND_PERSISTENT_FORWARDS_MAX = 64,   /* of them; `start` needs room for an image's ports */
     COMMAND_DATAGRAMS_A_ROUND = 8,          /* of one UDP forward; the largest fit a port's queue */
-    COMMAND_CONNECTIONS_MAX = 2048,         /* at once; each buffers a TCP window in each direction */
+    COMMAND_CONNECTIONS_MAX = 2048,         /* at once; each buffers a TCP window each way */
     COMMAND_CONNECTIONS_FOR_TERMINAL = 32,  /* of them, so that a crowd at a program's port does not shut the owner out */
     COMMAND_OPENING_MAX = 32,               /* connections of one forward that are asked for at once; each asks ten times a second */
     COMMAND_CONNECTION_OPENING_MS = 75000,  /* a client is kept so long for a side that does not answer, as libslirp did */

@@ -23,7 +23,7 @@ threading.Thread(target=stall, args=[socket.create_server(("", 8001))], daemon=T
 
 @release
 class Counts(TestCase):
-    ALONE = True  # a sender that gets no processor for BULK_WAITING_MS ends an epoch
+    ALONE = True  # a sender that gets no processor ends an epoch
 
     def assert_cheap(self, transfers, way):
         before = counters(transfers.cluster, 1)

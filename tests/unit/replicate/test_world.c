@@ -715,14 +715,13 @@ static void consume_numbered(struct side *host, uint32_t *next)
     for (const uint32_t end = host->world->receive_produced; *next != end; ++*next) {
         struct abi_frame_slot slot;
         const uint64_t at = ABI_RECEIVE_ADDRESS + *next % ABI_FRAME_SLOTS * sizeof slot;
-        assert_int_equal(image_read(world_image(host->world), at - ABI_WORLD_BASE, &slot, sizeof slot),
+        assert_int_equal(image_read(host->world->image, at - ABI_WORLD_BASE, &slot, sizeof slot),
                          STATUS_OK);
         assert_int_equal(slot.bytes, 60 + *next % 50);
         assert_memory_equal(slot.frame + slot.bytes - sizeof *next, next, sizeof *next);
     }
-    assert_true(side_poke(host,
-                          ABI_RING_STATE_ADDRESS + offsetof(struct abi_ring_state, receive_consumed),
-                          next, sizeof *next));
+    const size_t consumed_at = offsetof(struct abi_ring_state, receive_consumed);
+    assert_true(side_poke(host, ABI_RING_STATE_ADDRESS + consumed_at, next, sizeof *next));
     world_deliver_frames(host->world);
 }
 
