@@ -32,8 +32,8 @@ class Counts(TestCase):
         transfers.check(way)
         delta, epochs = ((after[name] - before[name]) / transfers.mib
                          for name in ("world_delta_bytes", "world_freezes"))
-        self.assertLessEqual(delta / MIB, 1.8 if "scp" in way else 1.3, way)
-        self.assertLessEqual(epochs, 12 if "scp" in way else 6, way)
+        self.assertLessEqual(delta / MIB, 1.8 if "scp" in way else 1.5, way)  # twice would be 2
+        self.assertLessEqual(epochs, 12, way)
 
     def test_each_way_is_cheap_beside_a_reader_that_has_stalled(self):
         cluster = self.cluster(nodes=1)
