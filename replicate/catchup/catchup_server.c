@@ -51,6 +51,7 @@ static void fail_transfer(struct catchup *catchup, unsigned peer, enum status st
     end_transfer(catchup, peer);
     catchup->transfers[peer].ended_ns = catchup_now_ns(catchup);
     if (is_ours) {
+        store_damage_retry(catchup->config.store); /* only a certain loss can be passed on */
         catchup->config.want_checkpoint(catchup->config.context);
     }
 }

@@ -527,6 +527,35 @@ static void test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it(void **
     assert_intact(FIRST, END);
 }
 
+static bool leader_repairs(const struct nodes *all)
+{
+    struct store_damage damage;
+    (void)all;
+    return nodes_host(nodes) != NULL && store_damage_next(nodes_host(nodes)->node->store, &damage);
+}
+
+/* A page is given up without certainty if a peer does not answer for some seconds. */
+static void test_blank_node_is_rebuilt_after_a_peer_was_silent_about_a_lost_page(void **state)
+{
+    (void)state;
+    struct store_damage damage;
+    for (struct nodes_node *node = nodes->node + 1; node <= nodes->node + 3; node++) {
+        const uint32_t slot = survey_slot(survey_of(node), 0, 0, LOST + 1);
+        fake_disk_flip(&node->fake, store_slot_offset(node->node->store, slot), 1);
+        nodes_power_cut(node);
+    }
+    memset(nodes->node[3].fake.disk.current, 0, DISK_LOG_OFFSET);
+    memset(nodes->node[3].fake.disk.durable, 0, DISK_LOG_OFFSET);
+    for (unsigned number = 1; number <= 3; number++) {
+        nodes_power_on(&nodes->node[number]);
+    }
+    (void)nodes_run(nodes, 1000, NULL); /* a link that comes up repeats the repair */
+    assert_true(nodes_run(nodes, TURNS, leader_repairs));
+    assert_true(store_damage_next(nodes_host(nodes)->node->store, &damage));
+    assert_true(store_damage_give_up(nodes_host(nodes)->node->store, &damage, false));
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+}
+
 #define OF_ONE(name) cmocka_unit_test_setup_teardown(name, set_up_one, tear_down)
 #define OF_THREE(name) cmocka_unit_test_setup_teardown(name, set_up_three, tear_down)
 
@@ -555,6 +584,7 @@ int main(void)
         OF_ONE(test_power_failure_during_such_a_rewind_harms_nothing),
         OF_ONE(test_present_that_cannot_be_saved_is_rewound),
         OF_THREE(test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it),
+        OF_THREE(test_blank_node_is_rebuilt_after_a_peer_was_silent_about_a_lost_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
