@@ -213,7 +213,7 @@ class Misses(PagingTest):
             self.neighbour.do("kill", self.worker.pid, int(signal.SIGUSR1))
             self.world.renew(codes[turn % 2])
             self.world.rest()
-            self.assertEqual(self.state(), "D", words)
+            world.wait_until(lambda: self.state() == "D", f"it waits again after {words}")
             self.world.command("disk 1")
             self.assertEqual(self.worker.result(), 1024, words)
 
@@ -254,7 +254,8 @@ class Misses(PagingTest):
             self.worker.begin(verb, "/bulk", 4096)
             self.assertEqual(self.neighbour.do(verb, "/little", 40), 40)
             self.world.rest()
-            self.assertEqual(self.state(), "D")
+            # Each page that arrives wakes it briefly, and the reader may run first.
+            world.wait_until(lambda: self.state() == "D", "the writer is held")
             self.world.command("throttle 0")
             self.assertEqual(self.worker.result(), 4096)
 
