@@ -7,10 +7,10 @@ aegis_include := $(sources_dir)/$(aegis_source)/include/sodium
 aegis_files := $(patsubst $(sources_dir)/%,%,$(sort $(wildcard $(addprefix \
 	$(sources_dir)/$(aegis_source)/,crypto_core/softaes/*.c crypto_aead/aegis128l/*.c))))
 
-# The assembler rejects instructions beyond SSE2 and AES-NI. libsodium.mk explains the alignment.
+# The assembler rejects all beyond SSE2, AES-NI and endbr64. libsodium.mk explains the alignment.
 # Without FAVOR_PERFORMANCE, AES in software makes 16 times the lookups, and stalls a node.
-third_party_flags_aegis = -std=gnu99 -w -I$(aegis_include) -Wa,-march=generic64+aes \
-	$(if $(findstring aesni,$(1)),-falign-functions=4096 -finline-limit=10000) \
+third_party_flags_aegis = -std=gnu99 -w -I$(aegis_include) -Wa,-march=generic64+aes+ibt \
+	$(if $(findstring aesni,$(1)),-maes -falign-functions=4096 -finline-limit=10000) \
 	$(addprefix -D,CONFIGURED NATIVE_LITTLE_ENDIAN HAVE_TI_MODE HAVE_INLINE_ASM HAVE_AVXINTRIN_H \
 	HAVE_WMMINTRIN_H HAVE_EMMINTRIN_H FAVOR_PERFORMANCE DEV_MODE SODIUM_STATIC) \
 	$(patsubst %,-Dsodium_runtime_has_%=aegis_may_use_aes_ni,aesni avx)

@@ -15,7 +15,7 @@ cpython_place := /usr/lib/eidolon/python
 cpython_sources := $(sort $(wildcard objects/python/*.c))
 cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_root) \
 	$(addprefix -isystem $(cpython_root)/usr/include/,python$(cpython_version) x86_64-linux-gnu) \
-	-isystem $(linux_include)$(plain_defaults)
+	-isystem $(linux_include) $(hardening)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create
 cpython_modules := $(wildcard $(patsubst %,objects/%/*.py,root applications rpc rpc/* python/* \

@@ -15,7 +15,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-SUITE = "trixie"
+SUITE, SECURITY = "trixie", "trixie-security"
+POOLS = {SUITE: "pool/main", SECURITY: "pool/updates/main"}
 
 
 def sha256(content):
@@ -66,7 +67,7 @@ class QuietHandler(http.server.SimpleHTTPRequestHandler):
 
 
 class MirrorTest(unittest.TestCase):
-    """`self.tree` is the copy, `self.mirror` the mirror's directory."""
+    """`self.tree` is the copy, `self.mirror` the mirror's directory, beside the security one."""
 
     @classmethod
     def setUpClass(cls):
@@ -82,7 +83,8 @@ class MirrorTest(unittest.TestCase):
         shutil.copytree(ROOT / "third-party", self.tree / "third-party",
                         ignore=shutil.ignore_patterns("archives"))
         (self.tree / "third-party/lock").write_text("")
-        self.stanzas = {"source/Sources": "", "binary-amd64/Packages": ""}
+        self.stanzas = {suite: {"source/Sources": "", "binary-amd64/Packages": ""}
+                        for suite in (SUITE, SECURITY)}
         # apt reads nothing of this machine's configuration.
         (self.top / "apt/apt.conf.d").mkdir(parents=True)
         (self.top / "apt.conf").write_text(
@@ -103,34 +105,39 @@ class MirrorTest(unittest.TestCase):
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
 
-    def pin(self, name, file, content):
-        with open(self.tree / "third-party/lock", "a") as lock:
-            lock.write(f"{name} {SUITE} pool/main/{file} {sha256(content)} MIT\n")
+    def archive(self, suite):
+        return self.top / ("mirror-security" if suite == SECURITY else "mirror")
 
-    def offer(self, file, content, fields=""):
-        (self.mirror / "pool/main").mkdir(parents=True, exist_ok=True)
-        (self.mirror / "pool/main" / file).write_bytes(content)
+    def pin(self, name, file, content, suite=SUITE):
+        with open(self.tree / "third-party/lock", "a") as lock:
+            lock.write(f"{name} {suite} {POOLS[suite]}/{file} {sha256(content)} MIT\n")
+
+    def offer(self, file, content, fields="", suite=SUITE):
+        pool, stanzas = POOLS[suite], self.stanzas[suite]
+        (self.archive(suite) / pool).mkdir(parents=True, exist_ok=True)
+        (self.archive(suite) / pool / file).write_bytes(content)
         head = f"Package: {file.split('_')[0]}\n{fields}"
         if file.endswith(".deb"):
-            self.stanzas["binary-amd64/Packages"] += (
-                f"{head}Filename: pool/main/{file}\nSHA256: {sha256(content)}\n\n")
+            stanzas["binary-amd64/Packages"] += (
+                f"{head}Filename: {pool}/{file}\nSHA256: {sha256(content)}\n\n")
         else:
-            self.stanzas["source/Sources"] += (
-                f"{head}Directory: pool/main\nChecksums-Sha256:\n {sha256(b'')} 0 {file}.asc\n"
+            stanzas["source/Sources"] += (
+                f"{head}Directory: {pool}\nChecksums-Sha256:\n {sha256(b'')} 0 {file}.asc\n"
                 f" {sha256(content)} {len(content)} {file}\n\n")
 
-    def publish(self, codename=SUITE):
-        suite, release = self.mirror / "dists" / SUITE, f"Codename: {codename}\nSHA256:\n"
-        for name, text in self.stanzas.items():
-            index, content = suite / f"main/{name}.xz", lzma.compress(text.encode(), preset=0)
+    def publish(self, codename=None, suite=SUITE, fields=""):
+        top = self.archive(suite) / "dists" / suite
+        release = f"Codename: {codename or suite}\n{fields}SHA256:\n"
+        for name, text in self.stanzas[suite].items():
+            index, content = top / f"main/{name}.xz", lzma.compress(text.encode(), preset=0)
             index.parent.mkdir(parents=True, exist_ok=True)
             index.write_bytes(content)
             release += f" {sha256(content)} {len(content)} main/{name}.xz\n"
-        (suite / "InRelease").write_bytes(self.key.gpg("--clearsign", content=release.encode()))
+        (top / "InRelease").write_bytes(self.key.gpg("--clearsign", content=release.encode()))
 
-    def serve(self):
-        """The mirror's address on loopback."""
-        handler = functools.partial(QuietHandler, directory=self.mirror)
+    def serve(self, directory=None):
+        """The address of the mirror, or of that directory, on loopback."""
+        handler = functools.partial(QuietHandler, directory=directory or self.mirror)
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         self.addCleanup(server.server_close)

@@ -82,6 +82,7 @@ class SourcesOfDebian(MachineTest):
         self.program("mmdebstrap", "cat")
         self.program("debootstrap", 'DEF_MIRROR="http://default.test/debian"')
         self.program("apt-config", "echo trusted=.")
+        self.program("apt-helper", "")
         self.trusted_key = self.top / "debian-archive-bookworm-stable.asc"
         self.trusted_key.touch()
 
@@ -95,7 +96,8 @@ class SourcesOfDebian(MachineTest):
     def test_list_of_mirrors_becomes_its_first_network_address(self):
         (self.top / "list").write_text("# a\nfile:///srv\nhttp://a.test/d\tpriority:1\nhttp://b\n")
         self.assertEqual(self.sources(f"bookworm mirror+file:{self.top}/list/", "sid http://c/"),
-                         ["deb http://a.test/d bookworm main"])
+                         ["deb http://a.test/d bookworm main",
+                          "deb http://a.test/d-security bookworm-security main"])
 
     def test_another_release_gives_updates_and_security_updates_too(self):
         known = ("trixie cdrom://[DVD 1]/", "trixie-security http://s.test/",
@@ -131,10 +133,35 @@ class SourcesOfDebian(MachineTest):
         self.program("mmdebstrap", """cat >etc/apt/sources.list; cat etc/apt/sources.list
             for word; do case $word in --customize*) /bin/sh -c "${word#*=}" sh .;; esac; done
             cat etc/apt/sources.list""")
-        given, kept = self.sources("bookworm http://a.test", EIDOLON_DEBIAN_KEYRING="own.gpg")
+        given, _, kept, _ = self.sources("bookworm http://a.test", EIDOLON_DEBIAN_KEYRING="own.gpg")
         self.assertIn(f"[signed-by={self.top.resolve()}/own.gpg]", given)
         self.assertEqual(kept, "deb http://a.test bookworm main")
 
     def test_variable_names_the_mirror(self):
         self.assertEqual(self.sources(EIDOLON_DEBIAN_MIRROR="http://a.test http://b.test"),
-                         ["deb http://a.test bookworm main"])
+                         ["deb http://a.test bookworm main",
+                          "deb http://a.test-security bookworm-security main"])
+
+    def test_mirror_of_the_variable_without_a_security_archive_gets_that_of_apt(self):
+        self.program("apt-helper", "exit 100")
+        self.assertEqual(self.sources("trixie-security http://s.test",
+                                      EIDOLON_DEBIAN_MIRROR="http://a.test"),
+                         ["deb http://a.test bookworm main",
+                          "deb http://s.test bookworm-security main"])
+
+    def test_variable_names_the_security_archive(self):
+        found = self.sources("bookworm http://a.test", "bookworm-security http://s.test",
+                             EIDOLON_DEBIAN_SECURITY_MIRROR="http://t.test")
+        self.assertEqual(found[1:], ["deb http://t.test bookworm-security main"])
+
+    def test_system_without_a_security_archive_is_made_with_a_warning(self):
+        self.program("apt-helper", "exit 100")
+        warning, *entries = self.sources("bookworm http://a.test")
+        self.assertIn("gets no security fixes", warning)
+        self.assertEqual(entries, ["deb http://a.test bookworm main"])
+
+    def test_debian_13_is_made_from_the_sources_of_debian_12(self):
+        found = self.sources("bookworm http://a.test", "bookworm-security http://s.test",
+                             SUITE="trixie")
+        self.assertEqual(found, ["deb http://a.test trixie main",
+                                 "deb http://s.test trixie-security main"])

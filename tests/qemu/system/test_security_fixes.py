@@ -1,0 +1,98 @@
+"""Releases of Debian, and the commands that docs/system.md gives for security fixes."""
+
+import hashlib
+import os
+import re
+import subprocess
+import tarfile
+from pathlib import Path
+
+import lab
+from lab import FAILED, OK, ROOT, wait_until
+from sets import on_qemu, release
+
+DEADLINE_S = 900
+SERVER = """import sys, threading, eidolon
+class Version:
+    async def minor(self):
+        return sys.version_info.minor
+threading.Thread(target=eidolon.serve, args=("/version", Version()), daemon=True).start()
+print(eidolon.root.caller.ask(), sys.version_info.minor, __import__("yaml").__name__)
+"""
+CALLER = """import eidolon, time
+class Caller:
+    def ask(self):
+        while True:
+            try:
+                return eidolon.connect("/version").minor()
+            except (FileNotFoundError, ConnectionRefusedError):
+                time.sleep(0.1)
+root.caller = Caller()
+"""
+
+
+def follow_manual(word, cluster, directory):
+    """Runs the section's example that has this word."""
+    section = Path(ROOT, "docs/system.md").read_text().split("\n## Security fixes")[1]
+    example = next(block for block in section.split("```")[1::2] if word in block)
+    script = example.replace("eidolon shell d ", '"$0" shell "$1" ')
+    return subprocess.run(["sh", "-c", script, lab.EIDOLON, cluster.directory], cwd=directory,
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=DEADLINE_S)
+
+
+class Keywords(lab.TestCase):
+    def test_each_keyword_asks_mmdebstrap_for_its_release(self):
+        top = self.folder()
+        for name, script in (("mmdebstrap", "cat >&2; exit 1"), ("apt-get", "")):
+            Path(top, name).write_text(f"#!/bin/sh\n{script}\n")
+            Path(top, name).chmod(0o755)
+        environment = {"PATH": f"{top}:{os.environ['PATH']}", "EIDOLON_DEBIAN_MIRROR": "file:/a",
+                       "EIDOLON_DEBIAN_SECURITY_MIRROR": "file:/b"}
+        for system, suite in (("debian", "bookworm"), ("debian12", "bookworm"),
+                              ("desktop", "bookworm"), ("debian13", "trixie")):
+            result = lab.eidolon("create", f"{top}/c", "--system", system, "--package", "less",
+                                 environment=environment)
+            self.assertExit(result, FAILED, f"file:/a {suite} main", f"file:/b {suite}-security")
+
+
+class BusyBox(lab.TestCase):
+    def test_it_is_replaced_while_it_runs_but_not_from_a_cut_archive(self):
+        cluster, top = self.cluster(1), Path(self.folder())
+        with tarfile.open(Path(ROOT, "build/small.tar")) as small:
+            newer = small.extractfile("./usr/bin/busybox").read() + b"newer"
+        (top / "busybox").write_bytes(newer)
+        (top / "build").mkdir()
+        archive = top / "build/small.tar"
+        with tarfile.open(archive, "w") as small:
+            small.add(top / "busybox", "./usr/bin/busybox")
+        self.assertExit(follow_manual("busybox.new", cluster, top), OK)
+        os.truncate(archive, len(newer) // 2)
+        self.assertExit(follow_manual("busybox.new", cluster, top), FAILED, "short read")
+        self.assertIn(hashlib.sha256(newer).hexdigest(),
+                      cluster.command("shell", "--", "sha256sum", "/proc/self/exe"))
+
+
+@on_qemu
+@release
+class Debian13(lab.TestCase):
+    """Needs the Debian mirror of this machine."""
+
+    def test_it_boots_with_all_security_fixes_and_its_python_reaches_objects(self):
+        subprocess.run([Path(ROOT, "third-party/setup.sh"), "packages-systems"], check=True)
+        top = Path(self.folder())
+        cluster = lab.Cluster(str(top / "d"))
+        cluster.command("create", "--nodes", 1, "--system", "debian13", "--package", "python3-yaml",
+                        timeout_s=DEADLINE_S)
+        self.addCleanup(self.remove_cluster, cluster)
+        cluster.start(DEADLINE_S)
+        ask = "shell", "--", "systemctl", "is-system-running"
+        wait_until(lambda: cluster.try_command(*ask).stdout == "running\n", "systemd has booted",
+                   DEADLINE_S, pause_s=2)
+        updated = follow_manual("apt-get", cluster, top)
+        self.assertExit(updated, OK)
+        self.assertRegex(updated.stdout, re.compile(r"trixie-security.*^0 upgraded", re.M | re.S))
+        cluster.execute(CALLER)
+        (top / "program").mkdir()
+        (top / "program/server.py").write_text(SERVER)
+        self.assertEqual(cluster.command("run", top / "program/server.py"), "13 13 yaml\n")
