@@ -26,7 +26,8 @@ picolibc_files := $(addprefix $(picolibc_source)/,\
 		s_atan s_atan2 s_atanh s_cos s_cosh s_erf s_fabs s_floor s_fmod s_frexp s_lgamma s_log10 \
 		s_rem_pio2 s_sin s_sincos s_sinh s_sqrt s_tan s_tanh s_tgamma sr_lgamma))
 
-third_party_flags_libc = -std=c18 -w -D_LIBC -D_FILE_OFFSET_BITS=64 -frounding-math -fsignaling-nans -fno-stack-protector \
+third_party_flags_libc = -std=c18 -w -D_LIBC -D_FILE_OFFSET_BITS=64 \
+	-frounding-math -fsignaling-nans \
 	$(addprefix -I$(sources_dir)/$(picolibc_source)/,. libm/common libc/machine/x86 libc/tinystdio libc/locale)
 # It must not call itself for what the compiler takes for a copy or a length.
 third_party_flags_guest_libc := -fno-builtin

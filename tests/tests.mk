@@ -17,7 +17,8 @@ include tests/native/native.mk
 
 # A kernel with a small world of tests in the place of the one for Linux programs: it runs programs beside its own code, too.
 programs_elf := $(build)/tests/two_programs.elf
-programs_elf_flags := $(filter-out -mcmodel=kernel,$(freestanding_flags)) -mgeneral-regs-only $(world_code_model) -mno-red-zone
+programs_elf_flags := $(freestanding_flags) -fno-stack-protector -mgeneral-regs-only \
+	$(world_code_model) -mno-red-zone
 $(programs_elf): $(wildcard tests/two_programs/*.[chS] tests/two_programs/*.ld) include/abi.h objects/core/abi_calls.h
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
@@ -60,7 +61,11 @@ $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_
 test-qemu: $(build)/tests/ledger
 
 # The world without a kernel: it runs as a Linux process.
-$(world_run): $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
+# It changes stacks and the thread pointer, below which the canary is.
+world_run_objects := $(call objects_of,host,$(sort $(wildcard tests/world/*.c)))
+$(world_run_objects): private host_flags += -fno-stack-protector -fcf-protection=none
+$(world_run_objects): tests/tests.mk
+$(world_run): $(world_run_objects)
 	$(call say,LD,'$@')
 	$(quiet)$(CC) $(host_flags) $^ -lslirp -o $@
 
@@ -177,7 +182,7 @@ test-all:
 .PHONY: built-first
 built-first: all $(world_run) $(python_archive) $(linux_programs) $(patsubst %,$(build)/host/lib%.a,hashes kem bearssl http)
 # A test runs `make install`.
-built-first: $(from_help) $(build)/packaging/copyright
+built-first: $(manual_page) $(build)/packaging/copyright
 
 # The page in a real Chromium, against tests/web/server.py and against a world with a system.
 test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)

@@ -43,7 +43,8 @@ $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/syste
 		include/container_store.h objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
-	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections $(systemctl_sources) -o $@
+	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections \
+		-fstack-protector-strong $(systemctl_sources) -o $@
 
 $(build)/linux/objects/world/services/systemctl_image.S.o: $(build)/linux/systemctl
 

@@ -10,6 +10,7 @@
 #include "tests/native/host.h"
 #include "tests/native/interrupts.h"
 #include "tests/native/ring3.h"
+#include "tests/native/tlb.h"
 
 enum { CARRIERS = 40, KERNEL_STACK_WORDS = KERNEL_STACK_BYTES / sizeof(uintptr_t) };
 
@@ -32,8 +33,10 @@ static void give_turn(void)
     HOST(futex, &next->has_turn, FUTEX_WAKE, 1);
 }
 
-static _Noreturn void carry(struct carrier *self, long parent)
+static _Noreturn void carry(void *argument, long parent)
 {
+    struct carrier *self = argument;
+    tlb_unmap_all(); /* programs have their stacks where Linux has put this process's */
     HOST(prctl, PR_SET_PDEATHSIG, SIGKILL);
     if (HOST(getppid, 0) != parent) {
         HOST(exit, CARRIER_EXIT_POWER_OFF);
@@ -51,8 +54,9 @@ static _Noreturn void carry(struct carrier *self, long parent)
 
 void carriers_start(void)
 {
-    static PERSISTENT uintptr_t *stack;
+    static PERSISTENT uintptr_t *stack, *own_stack;
     if (stack == NULL) {
+        own_stack = host_allocate(KERNEL_STACK_BYTES, MAP_PRIVATE);
         stack = host_allocate(KERNEL_STACK_BYTES, MAP_SHARED);
     }
     /* At a function's entry, the stack is aligned but for the return address. */
@@ -63,7 +67,7 @@ void carriers_start(void)
     for (struct carrier *carrier = carriers; carrier < carriers + CARRIERS; carrier++) {
         const long process = host_require(HOST(clone, CLONE_FILES | SIGCHLD), "start", "a carrier");
         if (process == 0) {
-            carry(carrier, parent);
+            context_call(carrier, parent, carry, own_stack + KERNEL_STACK_WORDS);
         }
         carrier->process = process;
     }

@@ -14,6 +14,11 @@ _start:
     movq %rsp, %rdi
     call native_main
 
+    .globl context_call
+context_call:
+    movq %rcx, %rsp
+    call *%rdx
+
     .globl context_switch
 context_switch:
     suspend

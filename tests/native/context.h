@@ -13,6 +13,9 @@ void context_switch(void **saved, void *next);
 /* Suspend the caller in *saved, and load the registers and the signal mask of `frame`. */
 void context_load(void **saved, const ucontext_t *frame);
 
+/* Call `function` on the stack that ends at `top`. */
+_Noreturn void context_call(void *argument, long number, void (*function)(void *, long), void *top);
+
 /* The sa_restorer of signal handlers. */
 void context_return_from_signal(void);
 

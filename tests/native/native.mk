@@ -11,7 +11,8 @@ native_others := $(wildcard drivers/net/*.c drivers/disk/disk*.c) drivers/disk/g
 native_hardware := $(call objects_of,host,$(wildcard tests/native/*.[cS] tests/native/*/*.c))
 
 # The kernel's C library has no thread-local storage, and fs belongs to ring 3.
-$(native_hardware): private host_flags += -fno-pie -fno-stack-protector -fcf-protection=none
+$(native_hardware): private host_flags += -fno-pie -fno-stack-protector -fcf-protection=none \
+	-U_FORTIFY_SOURCE
 
 $(build)/guest/native/%.c.o: %.c $(build)/guest/flags $(inputs_guest) | $(headers_guest)
 	$(call say,CC,'$<  (native)')
@@ -22,7 +23,7 @@ $(build)/guest/native/%.c.o: %.c $(build)/guest/flags $(inputs_guest) | $(header
 $(build)/guest/native/joined.o: $(call objects_of,guest,$(native_joined))
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
-	$(quiet)$(joined_pwd) $(CC) $(guest_flags) -g0 $(stack_protector) $(joined_options) \
+	$(quiet)$(joined_pwd) $(CC) $(guest_flags) -g0 $(joined_options) \
 		-flto-partition=one -flinker-output=nolto-rel -r $^ -o $@
 
 # It follows kernel.elf, which it compares with the kernel that it is asked to run.

@@ -79,11 +79,13 @@ void *tlb_translate(uint64_t address)
 
 /* --- Invalidation --- */
 
-static void unmap_all(void)
+void tlb_unmap_all(void)
 {
     host_require(HOST(munmap, 0, native_start), "unmap", "programs");
     host_require(HOST(munmap, ABI_WORLD_BASE, NATIVE_RAM_BASE - ABI_WORLD_BASE), "unmap",
                  "the world");
+    host_require(HOST(munmap, NATIVE_HIGH_BASE, ABI_PROGRAMS_END - NATIVE_HIGH_BASE), "unmap",
+                 "the highest addresses");
     for (; tlb->count > 0; tlb->count--) {
         memset(tlb->shadows[tlb->count - 1].entries, 0, sizeof tlb->entries[0]);
     }
@@ -103,7 +105,7 @@ static void finish_invalidation(void)
 {
     apply_pending();
     if (has_failed) {
-        unmap_all();
+        tlb_unmap_all();
     }
     has_failed = false;
 }
@@ -232,7 +234,7 @@ static struct shadow *obtain_shadow(uint64_t address)
         return shadow;
     }
     if (tlb->count == SHADOWS_MAX) {
-        unmap_all();
+        tlb_unmap_all();
     }
     shadow = &tlb->shadows[tlb->count];
     *shadow = (struct shadow){
@@ -257,7 +259,7 @@ static void map(uint64_t address, uint64_t *entries, unsigned count)
     const uint64_t physical = *entries & ENTRY_ADDRESS;
     (void)obtain_shadow(address); /* it may empty the TLB */
     if (ram_map(address, physical, count * PAGE_BYTES, rights) < 0) {
-        unmap_all(); /* vm.max_map_count */
+        tlb_unmap_all(); /* vm.max_map_count */
         host_require(ram_map(address, physical, count * PAGE_BYTES, rights), "map", "a page");
     }
     struct shadow *shadow = obtain_shadow(address);
@@ -289,7 +291,7 @@ bool tlb_fill(uint64_t address, uint64_t error)
         ((error & FAULT_FETCH) != 0 && (*entry & ENTRY_NO_EXECUTE) != 0)) {
         return false;
     }
-    if (address >= NATIVE_RAM_BASE ||
+    if ((address >= NATIVE_RAM_BASE && address < NATIVE_HIGH_BASE) ||
         (address >= (uint64_t)native_start && address < ABI_WORLD_BASE)) {
         host_fail("a program uses the node's address %#lx; mark the test with @on_qemu", address);
     }

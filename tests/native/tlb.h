@@ -12,6 +12,9 @@
 /* Before the first carrier starts. */
 void tlb_create(void);
 
+/* Remove all of this carrier's mappings at the addresses of programs and of the world. */
+void tlb_unmap_all(void);
+
 /* CR3 and `invlpg`, for isolation_enter. The flush takes place in tlb_settle. */
 uint64_t tlb_root(void);
 void tlb_load_root(uint64_t root);

@@ -10,4 +10,4 @@ $(build)/container: $(container_sources) $(container_shared) $(wildcard include/
 	$(call say,CC,'objects/programs/container')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections \
-		$(filter %.c,$^) -o $@
+		-fstack-protector-strong $(filter %.c,$^) -o $@
