@@ -106,6 +106,20 @@ static inline bool ethernet_same_ipv4(const uint8_t *a, const uint8_t *b)
     return memcmp(a, b, IPV4_ADDRESS_BYTES) == 0;
 }
 
+/* Removes a tag with VLAN id 0, which only carries a priority (IEEE 802.1Q), and returns the frame's
+ * new start. It stays in front of a second tag, or the untagged network could reach a VLAN. */
+static inline uint8_t *ethernet_strip_priority(uint8_t *frame, size_t *bytes)
+{
+    if (*bytes < ETHERNET_HEADER_BYTES + ETHERNET_TAG_BYTES ||
+        ethernet_read16(frame + ETHERNET_TYPE) != ETHERNET_TYPE_VLAN ||
+        (ethernet_read16(frame + ETHERNET_TAG_CONTROL) & ETHERNET_TAG_ID) != 0 ||
+        ethernet_read16(frame + ETHERNET_TYPE + ETHERNET_TAG_BYTES) == ETHERNET_TYPE_VLAN) {
+        return frame;
+    }
+    *bytes -= ETHERNET_TAG_BYTES;
+    return memmove(frame + ETHERNET_TAG_BYTES, frame, ETHERNET_TYPE);
+}
+
 /* Is the frame a whole ARP packet for IPv4 over Ethernet? */
 static inline bool ethernet_is_arp(const uint8_t *frame, size_t bytes)
 {

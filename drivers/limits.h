@@ -131,6 +131,7 @@ enum {
      * wrong by seconds at worst, a minute by a few milliseconds. */
     TIME_SERVER_INTERVAL_MS = 64000,
     TIME_SERVER_RETRY_MS = 2000,
+    TIME_SERVER_SLOW_MS = 250, /* a reply gives the time only to within its round trip */
     TIME_SERVER_INTERVAL_MS_MAX = 64000 << 11, /* where it wants to be asked more rarely: 36 hours,
                                                   as of RFC 5905 */
 

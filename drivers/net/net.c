@@ -222,6 +222,7 @@ static void receive_for_node(uint8_t *frame, size_t bytes)
 
 static void frame_received(uint8_t *frame, size_t bytes)
 {
+    frame = ethernet_strip_priority(frame, &bytes);
     if ((is_bare_metal && owner_address_receive(frame, bytes)) || node_events == NULL) {
         return;
     }

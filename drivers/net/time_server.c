@@ -23,14 +23,16 @@ static uint64_t interval_ms; /* between questions that are answered */
 
 static void give_time(const struct sntp_times *times)
 {
-    wait_ms = interval_ms;
-    due_ns = asked_ns + wait_ms * MS_NS;
     const struct machine_time time = {
         .asked_ns = asked_ns,
         .answered_ns = timer_now_ns(),
         .received_ns = times->received_ns,
         .sent_ns = times->sent_ns,
     };
+    if (time.answered_ns - asked_ns < TIME_SERVER_SLOW_MS * MS_NS) {
+        wait_ms = interval_ms;
+        due_ns = asked_ns + wait_ms * MS_NS;
+    }
     reported(reported_context, &time);
 }
 

@@ -1,7 +1,8 @@
 /* The SNTP client: polls a time server from the node's own address.
  *
  * One request is pending at a time. A reply is delivered at most once, and only if it matches the
- * server and the request (drivers/net/sntp.h). Retries back off up to the normal interval. Each
+ * server and the request (drivers/net/sntp.h). Retries back off up to the normal interval. A slow
+ * reply does not end them: the first request after boot may wait for the link and for ARP. Each
  * rate-limit reply doubles the interval, and a denial stops the polling; both are logged.
  * Bounds: `limits.h`, TIME_SERVER_*. An idle node wakes once per interval. */
 #ifndef EIDOLON_DRIVERS_TIME_SERVER_H

@@ -13,19 +13,41 @@ static const struct intel_model models[e1000_num_macs] = {
     [e1000_pch_spt] = {.name = "I219", .needs_ring_flush = true},
     [e1000_pch_cnp] = {.name = "I219", .needs_ring_flush = true},
     [e1000_pch_adp] = {.name = "I219", .needs_ring_flush = true},
-    [e1000_pch_tgp] = {.name = "I219", .needs_ring_flush = true},
     [e1000_82576] = {.name = "82576", .has_advanced_descriptors = true},
     [e1000_i350] = {.name = "I350", .has_advanced_descriptors = true},
     [e1000_i210] = {.name = "I210", .has_advanced_descriptors = true},
     [e1000_i211] = {.name = "I211", .has_advanced_descriptors = true},
 };
 
+/* I219s that the library lacks, or gives a type that its PHY and NVM code does not handle. Each
+ * runs under the id of a chip that Linux or a later DPDK treats alike. */
+static const struct {
+    uint16_t same_as, devices[10];
+} aliases[] = {
+    {E1000_DEV_ID_PCH_SPT_I219_LM5, {0x0d53, 0x0d55}},                 /* generation 12 */
+    {E1000_DEV_ID_PCH_CNP_I219_LM6, {0x0d4e, 0x0d4f, 0x0d4c, 0x0d4d}}, /* 10 and 11 */
+    {E1000_DEV_ID_PCH_ADL_I219_LM17,                                   /* 13 to 16, and 23 */
+     {0x15fb, 0x15fc, 0x15f9, 0x15fa, 0x15f4, 0x15f5, 0x1a1e, 0x1a1f, 0x0dc5, 0x0dc6}},
+};
+
 static struct e1000_hw nic;
+
+static uint16_t library_id(uint16_t device)
+{
+    for (size_t row = 0; row < sizeof aliases / sizeof *aliases; row++) {
+        for (size_t at = 0; at < sizeof aliases->devices / sizeof *aliases->devices; at++) {
+            if (device != 0 && aliases[row].devices[at] == device) {
+                return aliases[row].same_as;
+            }
+        }
+    }
+    return device;
+}
 
 static enum e1000_mac_type type_of(uint16_t device)
 {
     static struct e1000_hw probe; /* too large for the stack */
-    probe.device_id = device;
+    probe.device_id = library_id(device);
     return e1000_set_mac_type(&probe) == E1000_SUCCESS ? probe.mac.type : e1000_undefined;
 }
 
@@ -57,10 +79,7 @@ static const char *start(struct pci_function *function)
     nic.back = function;
     nic.hw_addr = (uint8_t *)function->windows[0];
     nic.vendor_id = function->vendor;
-    /* The library gives four ids of Alder Lake and Raptor Lake a type that its own PHY and NVM code
-     * does not handle. They are the same chip as this one. */
-    nic.device_id = type_of(function->device) == e1000_pch_tgp ? E1000_DEV_ID_PCH_ADL_I219_LM17
-                                                               : function->device;
+    nic.device_id = library_id(function->device);
     if (e1000_setup_init_funcs(&nic, true) != E1000_SUCCESS ||
         e1000_get_bus_info(&nic) != E1000_SUCCESS) {
         return "its PHY or NVM does not respond";

@@ -41,6 +41,7 @@ static void send_probe(const ip4_addr_t *target)
 
 static void receive(uint8_t *frame, size_t bytes)
 {
+    frame = ethernet_strip_priority(frame, &bytes);
     is_answered |= ethernet_is_arp(frame, bytes) &&
                    ethernet_read16(frame + ARP_OPERATION) == ARP_OPERATION_REPLY &&
                    ethernet_same(frame + ETHERNET_DESTINATION, source);

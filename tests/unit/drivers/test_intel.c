@@ -14,6 +14,7 @@
 
 enum { TAGGED_BYTES = 1518, SECOND = 1000000000 };
 enum { EECD = 0x10, EERD = 0x14, EERD_I225 = 0x12014, MDIC = 0x20, CTRL_RST = 1 << 26 };
+enum { H2ME = 0x5b50, H2ME_ULP = 1 << 11, H2ME_ENFORCE = 1 << 12, FWSM = 0x5b54 };
 enum { PHY_CONTROL = 0, PHY_STATUS = 1, PHY_ID = 2, PHY_RESTART_AUTONEGOTIATION = 1 << 9 };
 
 static const struct chip {
@@ -24,6 +25,8 @@ static const struct chip {
 } chips[] = {
     {"I219", 0x015400a0, 0x15b8, false},     {"I219", 0x015400a0, 0x15bc, false},
     {"I219", 0x015400a0, 0x1a1c, false},     {"I219", 0x015400a0, 0x1a1e, false},
+    {"I219", 0x015400a0, 0x0d4f, false},     {"I219", 0x015400a0, 0x0d55, false},
+    {"I219", 0x015400a0, 0x15fb, false},     {"I219", 0x015400a0, 0x0dc6, false},
     {"82574", 0x01410cb1, 0x10d3, false},    {"I210", 0x01410c00, 0x1533, true},
     {"I211", 0x01410c00, 0x1539, true},      {"I350", 0x015403b0, 0x1521, true},
     {"I225/I226", 0x67c9dc00, 0x15f3, true}, {"I225/I226", 0x67c9dc10, 0x125c, true},
@@ -34,7 +37,7 @@ enum { CHIPS = sizeof chips / sizeof chips[0] };
 
 static const uint8_t own_address[] = {2, 0, 0, 1, 2, 3};
 static unsigned resets, negotiations, phy_reads, sent, received_put, frames;
-static bool sends, has_cached_descriptors;
+static bool sends, has_cached_descriptors, phy_sleeps;
 static struct descriptor last_sent;
 
 static uint32_t *nic_register(unsigned offset)
@@ -75,6 +78,9 @@ static uint32_t access_phy(uint32_t mdic)
         [PHY_STATUS] = 0x24, [PHY_ID] = chip->phy_id >> 16, chip->phy_id & 0xffff};
     const unsigned index = mdic >> 16 & 31;
     const bool is_read = (mdic & 1 << 27) != 0;
+    if (phy_sleeps) {
+        return mdic | 1 << 28 | 1 << 30; /* done, with an error */
+    }
     phy_reads += is_read;
     negotiations += !is_read && index == PHY_CONTROL && (mdic & PHY_RESTART_AUTONEGOTIATION) != 0;
     return mdic | 1 << 28 | (is_read ? values[index] : 0);
@@ -92,6 +98,8 @@ static void written(unsigned offset, uint32_t before)
         received_put = sent = 0;
     } else if (offset == STATUS) {
         *value = before;
+    } else if (offset == H2ME && (*value & (H2ME_ULP | H2ME_ENFORCE)) == H2ME_ENFORCE) {
+        phy_sleeps = false;
     } else if (offset == MDIC) {
         *value = access_phy(*value);
     } else if (offset == EERD || offset == EERD_I225) {
@@ -133,13 +141,13 @@ static void plug_in(uint16_t vendor, uint16_t device)
     *nic_register(STATUS) = STATUS_LU | 1 << 9;      /* initialized */
     *nic_register(EECD) = 1 << 8 | 1 << 9 | 1 << 19; /* the NVM is present and read */
     *nic_register(0x1010) = 1 << 18;                 /* EEMNGCTL: the PHY is configured */
-    *nic_register(0x5b54) = 1 << 6;                  /* FWSM: the PHY may be reset */
+    *nic_register(FWSM) = 1 << 6;                    /* the PHY may be reset */
     /* The I219's flash is valid and idle, and each word of it is a bank's signature. */
     assert_int_equal(pci_map_window(found, 0), STATUS_OK);
     rte_write16(1 << 14 | 1, found->windows[0] + 0xe004);
     *nic_register(0xe010) = 0x80008000;
     frames = negotiations = sent = 0;
-    is_running = has_cached_descriptors = false;
+    is_running = has_cached_descriptors = phy_sleeps = false;
     sends = true;
 }
 
@@ -175,6 +183,18 @@ static void test_intel_each_model_starts_and_stops(void **state)
         intel_kind.stop();
         assert_int_equal(resets, 1);
         assert_false(fake_board.enabled);
+    }
+}
+
+static void test_intel_i219_in_ultra_low_power_mode_is_woken(void **state)
+{
+    (void)state;
+    for (chip = chips; strcmp(chip->name, "I219") == 0; chip++) {
+        plug_in(VENDOR_INTEL, chip->device);
+        *nic_register(FWSM) |= 1 << 15; /* firmware manages the PHY */
+        *nic_register(H2ME) = H2ME_ULP;
+        phy_sleeps = true;
+        assert_int_equal(intel_kind.start(0), STATUS_OK);
     }
 }
 
@@ -315,6 +335,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_intel_each_model_starts_and_stops),
+        cmocka_unit_test(test_intel_i219_in_ultra_low_power_mode_is_woken),
         cmocka_unit_test(test_intel_other_devices_are_not_claimed),
         cmocka_unit_test(test_intel_without_a_phy_is_refused),
         cmocka_unit_test(test_intel_passes_full_tagged_frames_round_the_rings),

@@ -135,6 +135,38 @@ static void test_net_of_a_replaced_node_calls_nobody_but_has_broadcasts(void **s
     assert_int_equal(lan.datagram_bytes, 6);
 }
 
+/* Whether a broadcast of the nodes arrives with these tags in front of its type. */
+static bool arrives_with(const uint8_t *tags, size_t bytes)
+{
+    uint8_t frame[2 * ETHERNET_FRAME_BYTES_MIN];
+    lan.sent_count = 0;
+    lan.datagram_bytes = 0;
+    net_send_datagram("roster", 6);
+    memcpy(frame, lan.sent[0], ETHERNET_TYPE);
+    memcpy(frame + ETHERNET_TYPE, tags, bytes);
+    memcpy(frame + ETHERNET_TYPE + bytes, lan.sent[0] + ETHERNET_TYPE, ETHERNET_FRAME_BYTES_MIN);
+    lan_send_frame(frame, ETHERNET_FRAME_BYTES_MIN + bytes);
+    lan_round();
+    return lan.datagram_bytes == 6;
+}
+
+static void test_net_frame_with_a_priority_tag_counts_as_untagged(void **state)
+{
+    (void)state;
+    static const uint8_t tags[] = {0x81, 0, 0xd0, 0, 0x81, 0, 0xc0, 20};
+    start();
+    assert_true(arrives_with(tags, ETHERNET_TAG_BYTES));
+    assert_false(arrives_with(tags + ETHERNET_TAG_BYTES, ETHERNET_TAG_BYTES));
+}
+
+static void test_net_priority_tag_does_not_uncover_a_vlan_tag(void **state)
+{
+    (void)state;
+    uint8_t frame[ETHERNET_FRAME_BYTES_MIN] = {[ETHERNET_TYPE] = 0x81, 0, 0, 0, 0x81, 0, 0, 20};
+    size_t bytes = sizeof frame;
+    assert_ptr_equal(ethernet_strip_priority(frame, &bytes), frame);
+}
+
 static void test_net_broadcast_that_is_cut_too_long_or_foreign_is_dropped(void **state)
 {
     (void)state;
@@ -160,6 +192,8 @@ int main(void)
         {cmocka_unit_test(test_net_former_holder_of_an_address_loses_its_link_and_is_ignored)},
         {cmocka_unit_test(test_net_with_node_macs_only_follows_only_the_present_holder)},
         {cmocka_unit_test(test_net_of_a_replaced_node_calls_nobody_but_has_broadcasts)},
+        {cmocka_unit_test(test_net_frame_with_a_priority_tag_counts_as_untagged)},
+        {cmocka_unit_test(test_net_priority_tag_does_not_uncover_a_vlan_tag)},
         {cmocka_unit_test(test_net_broadcast_that_is_cut_too_long_or_foreign_is_dropped)},
     };
     int failures = 0;

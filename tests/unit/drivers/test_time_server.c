@@ -120,6 +120,28 @@ static void test_time_server_that_answers_is_asked_each_minute(void **state)
     assert_int_equal(seconds_to_next_question(), 64);
 }
 
+static void test_slow_reply_does_not_end_the_retries(void **state)
+{
+    (void)state;
+    now_ns += 1000000000; /* the request waited for the link and for ARP */
+    answer(NULL);
+    assert_int_equal(heard.answered_ns, now_ns);
+    assert_int_equal(seconds_to_next_question(), 1);
+    answer(NULL);
+    assert_int_equal(seconds_to_next_question(), 64);
+}
+
+static void test_server_that_is_always_slow_is_polled_at_the_normal_interval(void **state)
+{
+    (void)state;
+    static const unsigned intervals_s[] = {2, 4, 8, 16, 32, 64, 64};
+    for (size_t i = 0; i < sizeof intervals_s / sizeof *intervals_s; i++) {
+        now_ns += 1000000000;
+        answer(NULL);
+        assert_int_equal(1 + seconds_to_next_question(), intervals_s[i]);
+    }
+}
+
 static void test_time_server_that_denies_is_never_asked_again(void **state)
 {
     (void)state;
@@ -153,6 +175,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_time_server_that_answers_is_asked_each_minute, begin),
+        cmocka_unit_test_setup(test_slow_reply_does_not_end_the_retries, begin),
+        cmocka_unit_test_setup(test_server_that_is_always_slow_is_polled_at_the_normal_interval,
+                               begin),
         cmocka_unit_test_setup(test_time_server_that_denies_is_never_asked_again, begin),
         cmocka_unit_test_setup(test_time_server_that_is_asked_too_often_is_asked_more_rarely,
                                begin),
