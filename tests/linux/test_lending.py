@@ -107,6 +107,31 @@ class Lending(unittest.TestCase):
     def test_users_share_all_cores(self):
         self.check_shares("1:0:3 2:0:3 2:0:3 2:0:3", [100, 33, 33, 33])
 
+    def test_a_nice_thread_yields_to_another_user_by_its_weight(self):
+        self.resume(cores=1)
+        self.check_shares("1:0:3 2:5:3", [75, 25])
+
+    @slow
+    def test_many_background_threads_yield_to_another_user(self):
+        self.resume(cores=1)
+        self.check_shares("1:0:3 0:19:3 0:19:3 2:20:3 2:20:3", [100, 0, 0, 0, 0])
+
+    @slow
+    def test_background_threads_yield_all_cores_but_use_a_free_one(self):
+        self.check_shares("1:0:3 1:0:3 2:19:3 2:20:3", [100, 100, 0, 0])
+        self.check_shares("1:0:3 2:20:3", [100, 100])
+
+    @slow
+    def test_a_background_thread_does_not_cost_its_user_the_share(self):
+        self.resume(cores=1)
+        self.check_shares("1:0:3 2:0:3 2:20:3", [50, 50, 0])
+
+    @slow
+    def test_no_nice_value_raises_the_share_of_a_user(self):
+        self.resume(cores=1)
+        self.check_shares("1:0:3 2:-20:3", [50, 50])
+        self.check_shares("1:0:3 2:1:3 2:2:3 2:3:3 2:4:3", [50, 17, 14, 11, 9])
+
     @slow
     def test_pinned_threads_share_their_cpu(self):
         self.check_shares("0:0:1 0:0:2 0:0:2", [100, 50, 50])

@@ -405,7 +405,7 @@ static int64_t reserve(struct inode *inode, uint64_t first, uint64_t end)
             pause_if_overdue();
     }
     const struct volume *volume = volume_of(inode);
-    if (lacks + copies > frames_free() ||
+    if (lacks + copies > frames_available_to_caller(!inode_is_memory(inode)) ||
         (lacks > 0 && volume->pages_max != 0 && volume->pages + lacks > volume->pages_max))
         return -ENOSPC;
     const uint64_t lowest = number;

@@ -64,11 +64,21 @@ uint64_t pages_find_resident(const struct pages *pages, uint64_t number, struct 
     return frame;
 }
 
+static bool disk_is_full(const struct pages *pages)
+{
+    return !pages->is_memory && frames_are_promised();
+}
+
+static uint64_t take_table(const struct pages *pages)
+{
+    return disk_is_full(pages) ? frames_take_reserved() : frames_take(1);
+}
+
 /* A new table has what stood at the top as its first. */
 static bool add_level(struct pages *pages)
 {
     if (pages->root != 0) {
-        uint64_t table = frames_take(1);
+        uint64_t table = take_table(pages);
         if (table == 0)
             return false;
         *(uint64_t *)table = pages->root;
@@ -93,7 +103,7 @@ static inline uint64_t *make_slot(struct pages *pages, uint64_t number)
         uint64_t *slot = find_slot(pages, number, &level);
         if (level == 0)
             return slot;
-        *slot = frames_take(1);
+        *slot = take_table(pages);
         if (*slot == 0)
             return NULL; /* tables without a page go when the file ends */
         all_tables++;
@@ -102,7 +112,9 @@ static inline uint64_t *make_slot(struct pages *pages, uint64_t number)
 
 static uint64_t take_content(const struct pages *pages, uint64_t number)
 {
-    const uint64_t frame = frames_take_content(pages_find(pages, number - 1), pages->count);
+    const uint64_t frame = disk_is_full(pages)
+                               ? frames_take_reserved()
+                               : frames_take_content(pages_find(pages, number - 1), pages->count);
     in_all_files += frame != 0;
     return frame;
 }

@@ -22,7 +22,8 @@ struct pages {
     uint32_t levels;
     bool may_have_clones; /* it was the source or the target of a clone */
     bool has_stale_tail;  /* the bytes after the end of the file are still to be cleared */
-    uint16_t reserved;
+    bool is_memory;       /* anonymous shared memory, which a full disk does not stop */
+    uint8_t reserved;
 };
 
 /* The frame with this page; 0: it is a hole. */

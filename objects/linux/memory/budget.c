@@ -15,7 +15,6 @@
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/process/task.h"
 #include "objects/session/screen.h"
-#include "objects/ssh/ssh_memory.h"
 
 void *sbrk(ptrdiff_t more);
 
@@ -25,6 +24,7 @@ static uint64_t
     own_heap_owed;          /* ... of them not in its arena: it takes frames when it needs them */
 static uint64_t own_frames; /* that budget_take has given */
 static uint64_t far_bytes;  /* of the world, behind entry_memory_end */
+static bool promise_waits;  /* for budget_begin_promise */
 
 static void set_end(uint64_t end)
 {
@@ -74,6 +74,7 @@ void budget_init(const struct threads_hooks *hooks)
     if (bytes < HEAP_BYTES_MIN)
         world_stop("the world's memory is too small: one of Linux programs needs 64 MiB and its "
                    "system's files");
+    promise_waits = true;
     own_heap_bytes = own_heap_of(bytes);
     if (bytes >= threads_stack_bytes() + OTHER_BYTES_AMPLE) {
         heap += threads_init(heap, bytes, hooks);
@@ -83,9 +84,8 @@ void budget_init(const struct threads_hooks *hooks)
     } else {
         heap += threads_init_few(heap, (unsigned)(bytes / FEW_THREAD_BYTES), false, hooks);
     }
-    ssh_memory_init(heap, SSH_BYTES);
-    screens_init(heap + SSH_BYTES, SCREENS_BYTES);
-    own_heap = heap + SSH_BYTES + SCREENS_BYTES;
+    screens_init(heap, SCREENS_BYTES);
+    own_heap = heap + SCREENS_BYTES;
     own_heap_end = own_heap + own_heap_bytes - own_heap_owed;
     frames_init((uint64_t)own_heap_end, entry_memory_end + far_bytes);
 }
@@ -149,6 +149,12 @@ void budget_release_stack(struct thread *thread)
     own_frames -= pages;
 }
 
+struct table_use budget_arena_use(void)
+{
+    const uint64_t bytes = own_heap_use().bytes, grown = own_heap_frames() * PAGE_BYTES;
+    return (struct table_use){bytes > grown ? bytes - grown : 0, own_heap_bytes - own_heap_owed};
+}
+
 /* --- Who has what ----------------------------------------------------------------------------- */
 
 static uint64_t bytes_of(const struct process *process)
@@ -186,6 +192,17 @@ uint64_t budget_program_allowance(uint64_t extra)
         return most;
     const uint64_t used = budget_program_frames();
     return used < most + extra ? most + extra - used : 0;
+}
+
+bool budget_has_promise(void)
+{
+    const uint64_t half = abi_info()->memory_bytes / PAGE_BYTES / 2;
+    return paging_program_pages_max() <= half && !promise_waits;
+}
+
+void budget_begin_promise(void)
+{
+    promise_waits = false;
 }
 
 uint64_t budget_program_room(void)

@@ -3,8 +3,10 @@
 #ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
 #define OBJECTS_LINUX_MEMORY_BUDGET_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
 
 struct thread;
@@ -25,11 +27,19 @@ unsigned budget_threads_max(void);
 void budget_add_stacks(unsigned spare);
 /* Frees an exited thread's stack, if it came from frames and over STACKS_SPARE are unused. */
 void budget_release_stack(struct thread *thread);
+/* Bytes of the heap's arena (own_heap.h): at least so many are allocated, and its size. */
+struct table_use budget_arena_use(void);
 
 /* Anonymous pages of all programs, with their page tables. */
 uint64_t budget_program_frames(void);
 /* Frames left under the owner's limit for programs plus `extra`. UINT64_MAX: no limit is set. */
 uint64_t budget_program_allowance(uint64_t extra);
+/* Whether that limit is at most half of the world. It is then a promise: files leave programs their
+ * allowance (frames.h). */
+bool budget_has_promise(void);
+/* Called once, when a new world has its files. Until then there is no promise, so that a cold
+ * reboot brings back all files of a world that holds more. */
+void budget_begin_promise(void);
 /* Frames that programs can still allocate, and their maximum if there were no files. */
 uint64_t budget_program_room(void);
 uint64_t budget_program_frames_max(void);

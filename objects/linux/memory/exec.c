@@ -2,6 +2,7 @@
 
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
+#include <linux/personality.h>
 #include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,9 +24,6 @@
 #include "objects/linux/process/outage.h"
 #include "objects/linux/signals/numbers.h"
 #include "objects/linux/tracing/stops.h"
-
-#define PIE_FIRST 0x200000000000ull
-#define LOADER_FIRST (PIE_FIRST + BREAK_BYTES * 4)
 
 /* What is known before the process changes. */
 struct loading {
@@ -144,14 +142,19 @@ static int64_t fill_space(struct process *process, struct loading *loading,
 {
     struct start *start = &loading->start;
     struct elf_image *program = &start->program, *loader = &start->loader;
-    int64_t error = image_map(process->space, loading->inode, PIE_FIRST, program);
+    const struct layout layout = layout_choose(process);
+    space_set_mmap_base(process->space, layout.mmap_base);
+    int64_t error = image_map(process->space, loading->inode, layout.pie_base, program);
     if (error == 0 && loading->loader != NULL)
-        error = image_map(process->space, loading->loader, LOADER_FIRST, loader);
-    int64_t stack =
-        error != 0 ? error : stack_make(process, start, image_executes_stack(loading->inode));
+        error = image_map(process->space, loading->loader, 0, loader);
+    if (error != 0)
+        return error;
+    int64_t stack = stack_make(process, start, &layout, image_executes_stack(loading->inode));
     if (stack < 0)
         return stack;
-    process->brk_start = process->brk = program->end;
+    /* A program that ends just below the world's own memory needs all the room for its heap. */
+    const bool has_room = space_is_free(process->space, program->end, 2 * BRK_RANDOM_BYTES);
+    process->brk_start = process->brk = program->end + (has_room ? layout.brk_offset : 0);
     *registers = (struct registers){.rip = loading->loader != NULL ? loader->entry : program->entry,
                                     .rsp = (uint64_t)stack,
                                     .flags = 0x202};
@@ -165,8 +168,10 @@ static int64_t begin(struct process *process, struct loading *loading, struct sp
     credentials_exec(&process->cred, loading->inode, !mount_has(loading->image.mount, ST_NOSUID),
                      process->tracer != 0 && !process->tracer_is_privileged);
     if (process->cred.has_gained || process->cred.uids[EFFECTIVE] != process->cred.uids[REAL] ||
-        process->cred.gids[EFFECTIVE] != process->cred.gids[REAL])
+        process->cred.gids[EFFECTIVE] != process->cred.gids[REAL]) {
         process->pdeath_signal = 0; /* its parent must not choose a signal for it (prctl(2)) */
+        process->personality &= ~(uint32_t)PER_CLEAR_ON_SETID;
+    }
     if (loading->loader != NULL &&
         credentials_permit(credentials_current(), loading->loader, MAY_READ) != 0)
         process->cred.not_dumpable = true;

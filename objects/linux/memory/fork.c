@@ -85,7 +85,8 @@ struct space *space_fork(struct space *from)
     if (space == NULL)
         return NULL;
     if (tables_overlap(&from->tables))
-        space_let_overlap(space);
+        tables_mark_overlap(&space->tables);
+    space->mmap_base = from->mmap_base;
     if (copy_some(from, space, &at) && (at >= PROGRAMS_END || copy_rest(from, space, at)))
         return space;
     space_drain(space);

@@ -10,6 +10,7 @@
 
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/limits.h"
@@ -133,21 +134,55 @@ static uint64_t share_of_all(uint64_t share)
     return less(frame_count + further_count, FRAMES_SHARED_MAX) / share;
 }
 
-/* Whether so many are free beside root's reserve and those that are kept for programs' pages. */
-static bool has_room_for_files(uint64_t count)
+static uint64_t left_of(uint64_t most, uint64_t used)
 {
-    return count + share_of_all(FRAMES_KEPT_SHARE) + reserve_free() <= free_count;
+    return most - less(most, used);
+}
+
+static uint64_t kept_from_disk(void)
+{
+    const uint64_t promised = budget_has_promise() ? budget_program_allowance(0) : 0;
+    return promised + share_of_all(FRAMES_KEPT_SHARE);
+}
+
+uint64_t frames_available(void)
+{
+    return left_of(free_count - reserve_free(), kept_from_disk());
+}
+
+/* How many the heap, stacks and shared memory can have, without root's reserve. */
+static uint64_t room(void)
+{
+    const uint64_t free = free_count - reserve_free();
+    const uint64_t promised = budget_has_promise() ? budget_program_allowance(0) : UINT64_MAX;
+    return left_of(free, promised <= free ? promised : share_of_all(FRAMES_KEPT_SHARE));
+}
+
+/* Root's files leave a quarter of the reserve to its programs. */
+static uint64_t room_in_reserve(void)
+{
+    return shortage_is_exempt() ? left_of(reserve_free(), (frame_count - reserve_first()) / 4) : 0;
+}
+
+uint64_t frames_available_to_caller(bool for_disk)
+{
+    return (for_disk ? frames_available() : room()) + room_in_reserve();
+}
+
+bool frames_are_promised(void)
+{
+    return budget_has_promise() && frames_available() == 0;
 }
 
 bool frames_have_room_percent(unsigned percent)
 {
-    const uint64_t reserved = share_of_all(FRAMES_KEPT_SHARE) + frame_count - reserve_first();
+    const uint64_t reserved = kept_from_disk() + frame_count - reserve_first();
     return reserved + (frame_count + further_count) * percent / 100 <= free_count;
 }
 
 bool frames_are_exhausted(void)
 {
-    return !has_room_for_files(share_of_all(FRAMES_RELIEF_SHARE));
+    return room() < share_of_all(FRAMES_RELIEF_SHARE);
 }
 
 /* With free frames the heap can grow again, too. */
@@ -156,7 +191,8 @@ static void note_relief(void)
     const uint32_t both = 1u << SHORTAGE_MEMORY | 1u << SHORTAGE_HEAP;
     if ((shortages_now() & both) == 0 || frames_are_exhausted())
         return;
-    shortage_set(SHORTAGE_MEMORY, false);
+    if (frames_available() >= share_of_all(FRAMES_RELIEF_SHARE))
+        shortage_set(SHORTAGE_MEMORY, false);
     shortage_set(SHORTAGE_HEAP, false);
 }
 
@@ -290,13 +326,17 @@ static uint64_t take_run(uint64_t last, uint64_t count)
     return 0;
 }
 
-/* Root's files leave a quarter of the reserve to its programs. */
 static uint64_t take_from_reserve(uint64_t count)
 {
     const struct zone zone = zone_at(0);
-    const uint64_t first = reserve_first();
-    const bool may = shortage_is_exempt() && count + (frame_count - first) / 4 <= reserve_free();
-    return may ? take(&zone, zone_find_run(&zone, first, count), count) : 0;
+    const bool may = count <= room_in_reserve();
+    return may ? take(&zone, zone_find_run(&zone, reserve_first(), count), count) : 0;
+}
+
+uint64_t frames_take_reserved(void)
+{
+    shortage_set(SHORTAGE_MEMORY, true);
+    return take_from_reserve(1);
 }
 
 static uint64_t take_up_to_zone(uint64_t last, uint64_t count)
@@ -304,7 +344,7 @@ static uint64_t take_up_to_zone(uint64_t last, uint64_t count)
     uint64_t frame = 0;
     if (count == 0)
         return 0;
-    if (has_room_for_files(count)) {
+    if (count <= room()) {
         frame = count == 1 ? take_lowest(0, last, &count) : take_run(last, count);
         if (frame == 0 && count > 1 && compaction_make_run(count))
             frame = take_run(0, count);
@@ -327,7 +367,7 @@ uint64_t frames_take_near(uint64_t count)
 uint64_t frames_take_pinned(void)
 {
     const struct zone zone = common_zone(0);
-    const uint64_t frame = has_room_for_files(1) ? take(&zone, zone_find_highest(&zone), 1) : 0;
+    const uint64_t frame = room() > 0 ? take(&zone, zone_find_highest(&zone), 1) : 0;
     return frame != 0 ? frame : frames_take(1);
 }
 
@@ -352,7 +392,7 @@ static uint64_t take_from_empty_group(void)
 
 uint64_t frames_take_content(uint64_t previous, uint64_t file_pages)
 {
-    if (!has_room_for_files(1))
+    if (room() == 0)
         return frames_take(1);
     uint64_t frame = previous == 0 ? 0 : take_behind(previous), one = 1;
     if (frame == 0 && previous != 0 && file_pages >= LARGE_FILE_PAGES)

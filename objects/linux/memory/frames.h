@@ -3,7 +3,16 @@
  *
  * The last frames of the first 4 GiB are root's reserve (process/shortage.h), used only when the
  * others do not serve. It is a fixed range, so that other users cannot fragment it. No function's
- * cost grows with the world beyond those 4 GiB. */
+ * cost grows with the world beyond those 4 GiB.
+ *
+ * Programs' private pages may take every frame. All else leaves free, besides root's reserve:
+ *
+ *                                    without a promise (budget.h)   with one
+ *   the disk: files with a name      1/16 (FRAMES_KEPT_SHARE)       programs' allowance, and 1/16
+ *   heap, stacks, shared memory      1/16                           programs' allowance
+ *
+ * If less than the allowance is free already, after an upgrade or a resize, the disk is full until
+ * files are removed. The second row then leaves only 1/16, so that programs continue. */
 #ifndef OBJECTS_LINUX_MEMORY_FRAMES_H
 #define OBJECTS_LINUX_MEMORY_FRAMES_H
 
@@ -18,9 +27,8 @@ void frames_init(uint64_t base, uint64_t end);
 /* Extends the memory to `end`. False: the increase is too small to yield any frame. */
 bool frames_grow(uint64_t end);
 
-/* Allocates contiguous zeroed frames for a file, with one reference each. 0: no room; besides
- * root's reserve, files leave a share free for programs (FRAMES_KEPT_SHARE). May move other pages
- * (compaction.h). */
+/* Allocates contiguous zeroed frames, with one reference each, by the second row above. 0: no room.
+ * May move other pages (compaction.h). */
 uint64_t frames_take(uint64_t count);
 /* As frames_take, for stacks and buffers of kernel calls. Most of those calls reject the far
  * window, the memory beyond ABI_NEAR_BYTES (include/abi_paging.h), so this avoids it. */
@@ -30,6 +38,10 @@ uint64_t frames_take_pinned(void);
 /* Allocates a frame for a file that has `file_pages`. If possible it follows `previous`, the frame
  * of the page before (0: none), so that the file is sequential on the nodes' disks. */
 uint64_t frames_take_content(uint64_t previous, uint64_t file_pages);
+/* Whether a promise leaves the disk no room. Its files then get only frames_take_reserved. */
+bool frames_are_promised(void);
+/* Allocates a frame of root's reserve for a file, if the caller may use that. */
+uint64_t frames_take_reserved(void);
 /* Allocates up to *count frames for a program, and updates *count. 0: none is left. */
 uint64_t frames_take_some(uint64_t *count);
 void frame_share(uint64_t frame);
@@ -71,7 +83,11 @@ bool frames_discard_section(uint64_t section, uint64_t *discarded);
 
 uint64_t frames_free(void);
 uint64_t frames_used(void);
-/* Whether ordinary users' files can have no more frames, or only a few. */
+/* How many more frames ordinary users' files on the disk can have. */
+uint64_t frames_available(void);
+/* How many the caller can have, with root's reserve: for the disk, or else for shared memory. */
+uint64_t frames_available_to_caller(bool for_disk);
+/* Whether ordinary users can have no more frames for the heap, or only a few. */
 bool frames_are_exhausted(void);
 /* Whether files can still grow by that share of all frames. O(1). */
 bool frames_have_room_percent(unsigned percent);

@@ -130,10 +130,26 @@ static int64_t map_segment(struct space *space, struct inode *inode, const Elf64
     return error < 0 ? error : 0;
 }
 
+/* Where a position-independent image goes, aligned as its segments ask. */
+static uint64_t choose_base(const struct space *space, const struct inode *inode, uint64_t from)
+{
+    uint64_t alignment = PAGE_BYTES, bytes = 0;
+    for (unsigned i = header_of(inode).e_phnum; i-- > 0;) {
+        const Elf64_Phdr segment = segment_of(inode, i);
+        if (segment.p_type != PT_LOAD || check_segment(&segment) != 0)
+            continue;
+        if (segment.p_align > alignment && (segment.p_align & (segment.p_align - 1)) == 0)
+            alignment = segment.p_align;
+        if (segment.p_vaddr + segment.p_memsz > bytes)
+            bytes = segment.p_vaddr + segment.p_memsz;
+    }
+    return (from != 0 ? from : space_find_room(space, PAGE_UP(bytes))) & ~(alignment - 1);
+}
+
 int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struct elf_image *image)
 {
     const Elf64_Ehdr header = header_of(inode);
-    uint64_t base = header.e_type == ET_EXEC ? 0 : from;
+    uint64_t base = header.e_type == ET_EXEC ? 0 : choose_base(space, inode, from);
     *image = (struct elf_image){
         .base = base, .entry = base + header.e_entry, .header_count = header.e_phnum};
     int64_t error = image_check(inode); /* the file may have changed while exec waited */
@@ -146,11 +162,6 @@ int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struc
         if (header.e_phoff >= segment.p_offset &&
             header.e_phoff - segment.p_offset < segment.p_filesz)
             image->headers = base + segment.p_vaddr + (header.e_phoff - segment.p_offset);
-        if (header.e_type == ET_EXEC && is_in_world(&segment)) {
-            if (!may_overlap(&segment))
-                return -ENOMEM;
-            space_let_overlap(space);
-        }
         error = map_segment(space, inode, &segment, base);
     }
     return error;

@@ -25,8 +25,9 @@ int64_t image_loader(const struct inode *inode, char *path, size_t bytes_max);
 /* Whether PT_GNU_STACK asks for an executable stack. */
 bool image_executes_stack(const struct inode *inode);
 
-/* Maps it into `space`, which must be the current address space (space_enter), at `from` if it is
- * position-independent. 0; -ENOMEM; -EINVAL: inconsistent headers. */
+/* Maps it into `space`, which must be the current address space (space_enter). If it is
+ * position-independent, it goes to `from`, or with 0 among the other mappings.
+ * 0; -ENOMEM; -EINVAL: inconsistent headers. */
 int64_t image_map(struct space *space, struct inode *inode, uint64_t from, struct elf_image *image);
 
 #endif

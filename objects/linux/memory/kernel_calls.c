@@ -33,3 +33,9 @@ bool kernel_allows_overlap(void)
 {
     return abi_call(ABI_CALL_OVERLAP, 0, 0, 0) == 1;
 }
+
+uint64_t kernel_programs_end(void)
+{
+    const uint64_t end = abi_info()->programs_end;
+    return end != 0 ? end : ABI_PROGRAMS_END;
+}

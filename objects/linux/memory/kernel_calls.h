@@ -18,5 +18,7 @@ uint64_t kernel_probe(uint64_t at);
 void kernel_note_locks(uint32_t root);
 /* Whether spaces may overlap the world's own memory now (include/abi_overlap.h). */
 bool kernel_allows_overlap(void);
+/* The end of the addresses that programs can have. */
+uint64_t kernel_programs_end(void);
 
 #endif

@@ -64,6 +64,11 @@
 #define STACK_FIRST_BYTES (128u << 10) /* initial stack below the arguments, as on Linux */
 #define STACK_GAP_BYTES (1u << 20)     /* Linux's stack_guard_gap */
 
+/* The ranges of random offsets (layout.h). They are Linux 6.1's, which sanitizers expect. */
+#define STACK_RANDOM_BYTES (16ull << 30)
+#define MMAP_RANDOM_BYTES (1ull << 40) /* vm.mmap_rnd_bits is 28 */
+#define BRK_RANDOM_BYTES (32ull << 20)
+
 #define ARGUMENTS_BYTES_MAX (2u << 20)  /* including pointers: a quarter of the stack */
 #define ARGUMENT_BYTES_MAX (128u << 10) /* Linux's MAX_ARG_STRLEN */
 #define SCRIPTS_MAX 5                   /* nested #! interpreters, as on Linux */
@@ -83,12 +88,9 @@ static_assert(1u << (REGIONS_HEIGHT_MAX * 2 / 3) >= REGIONS_ALL_MAX, "each tree 
 #define PROCESS_BYTES (128u << 10)            /* by one per this much, a process's minimum */
 #define FEW_THREADS_FIRST 32u    /* stacks reserved at first boot; others come on demand */
 #define STACKS_SPARE 64          /* unused stacks beyond these are freed */
-#define SSH_BYTES (2u << 20)     /* ssh server's memory: about 30 connections */
 #define SCREENS_BYTES (2u << 20) /* for sessions' screen contents, up to 300x90 */
 #define BUDGET_PROGRAMS_MAX 16   /* processes that `status` lists: one screenful */
 
 #define STACK_BYTES (8ull << 20) /* the default of RLIMIT_STACK */
-#define STACK_END 0x3fff00000000ull
-#define BREAK_BYTES (1ull << 30) /* maximum growth by brk(2) */
 
 #endif

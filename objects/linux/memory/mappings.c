@@ -1,8 +1,10 @@
 /* Adds, removes, changes and moves the mappings of an address space (space.h). */
 #include <asm-generic/errno.h>
 
+#include "include/abi_paging.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/region_slab.h"
@@ -14,16 +16,35 @@ const struct region *space_region(const struct space *space, uint64_t at)
     return regions_find(&space->regions, at);
 }
 
+static bool is_within(uint64_t at, uint64_t bytes, uint64_t first, uint64_t end)
+{
+    return bytes > 0 && at >= first && at < end && bytes <= end - at;
+}
+
+/* Any world may grow into the far window, so no program gets it. */
 bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes)
 {
     const uint64_t low_end = tables_overlap(&space->tables) ? ABI_OVERLAP_END : ABI_WORLD_BASE;
-    const uint64_t end = at + bytes;
-    return end > at && ((at >= LOWEST && end <= low_end) || (at >= ANYWHERE && end <= HIGHEST));
+    return is_within(at, bytes, ABI_FAR_END, kernel_programs_end()) ||
+           is_within(at, bytes, ABI_OWN_END, ABI_FAR_BASE) || is_within(at, bytes, LOWEST, low_end);
 }
 
-static bool allows_rights(uint64_t at, uint64_t bytes, unsigned rights)
+bool space_may_map(const struct space *space, uint64_t at, uint64_t bytes, unsigned rights)
 {
-    return (rights & PROT_EXEC) == 0 || !abi_overlaps(at, bytes);
+    if (rights == 0)
+        return is_within(at, bytes, LOWEST, kernel_programs_end());
+    if (!is_within(at, bytes, LOWEST, ABI_OVERLAP_END) || !abi_overlaps(at, bytes))
+        return space_is_for_programs(space, at, bytes);
+    return (rights & PROT_EXEC) == 0 && (tables_overlap(&space->tables) || kernel_allows_overlap());
+}
+
+/* Call when a region has got rights that space_may_map allows. */
+static void note_rights(struct space *space, const struct region *region)
+{
+    if (region->prot != 0 && abi_overlaps(region->first, region->end - region->first) &&
+        !tables_overlap(&space->tables))
+        tables_mark_overlap(&space->tables);
+    writable_code_note_region(space, region);
 }
 
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
@@ -89,14 +110,31 @@ void space_merge_regions(struct space *space, uint64_t at)
     region_slab_free(next);
 }
 
+void space_set_mmap_base(struct space *space, uint64_t base)
+{
+    space->mmap_base = base;
+}
+
+uint64_t space_find_room(const struct space *space, uint64_t bytes)
+{
+    const uint64_t ends[] = {space->mmap_base != 0 ? space->mmap_base : MMAP_BASE_DEFAULT,
+                             ABI_FAR_BASE, kernel_programs_end()};
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        const uint64_t at = regions_find_gap(&space->regions, ends[i], bytes);
+        if (at >= ABI_OWN_END && space_is_for_programs(space, at, bytes))
+            return at;
+    }
+    return 0;
+}
+
 int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                   const struct region *what)
 {
     bytes = PAGE_UP(bytes);
     if (!fixed &&
         (at % PAGE_BYTES != 0 || abi_overlaps(at, bytes) || !space_is_free(space, at, bytes)))
-        at = regions_find_gap(&space->regions, ANYWHERE, bytes);
-    if (!space_is_for_programs(space, at, bytes) || !allows_rights(at, bytes, what->prot))
+        at = space_find_room(space, bytes);
+    if (!space_may_map(space, at, bytes, what->prot))
         return -ENOMEM;
     use_inode(what->inode); /* first, as what is replaced may have its last use */
     bool has_room = (!fixed || space_unmap(space, at, bytes) == 0) &&
@@ -114,7 +152,7 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     if (region->inode != NULL)
         region->inode->is_unmapped = false;
     regions_add(&space->regions, region);
-    writable_code_note_region(space, region);
+    note_rights(space, region);
     space->bytes += bytes;
     space_merge_regions(space, at + bytes);
     space_merge_regions(space, at);
@@ -163,7 +201,7 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
         const struct region *found = regions_find(&space->regions, at);
         if (found != NULL && found->first <= at &&
             ((found->refused & rights) != 0 ||
-             !allows_rights(at, (found->end < end ? found->end : end) - at, rights)))
+             !space_may_map(space, at, (found->end < end ? found->end : end) - at, rights)))
             return -EACCES;
         struct region *region = cut_out(space, at, end);
         if (region == NULL)
@@ -172,7 +210,7 @@ int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned
         at = region->end;
         if (region->prot != rights) {
             region->prot = rights;
-            writable_code_note_region(space, region);
+            note_rights(space, region);
             tables_protect(&space->tables, region->first, region->end, rights);
         }
         if (at >= end)

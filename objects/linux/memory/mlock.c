@@ -19,7 +19,9 @@
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/paging/paging.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/process.h"
+#include "objects/linux/process/shortage.h"
 
 /* What mlock_poll has dealt with. */
 struct mlock_reports {
@@ -65,6 +67,30 @@ static bool fits_limit(uint64_t bytes)
 {
     return mlock_limit() == UINT64_MAX ||
            mlock_bytes(process_current()->space, 0, PROGRAMS_END) + bytes <= mlock_limit();
+}
+
+static uint64_t weigh_locks(const struct process *process)
+{
+    return process->space == NULL ? 0 : mlock_bytes(process->space, 0, PROGRAMS_END) / PAGE_BYTES;
+}
+
+static uint64_t count_locked_pages(uint32_t user)
+{
+    return census_sum(user, weigh_locks);
+}
+
+/* Whole ranges count, because a page fault cannot be refused. So each call scans the user's
+ * regions. With an RLIMIT_MEMLOCK above one user's part, root has granted the process more. */
+static bool fits_share(uint64_t bytes)
+{
+    const uint64_t all = paging_locked_pages_max(), frames = frame_locks_use().frames;
+    if (bytes == 0 || mlock_limit() / PAGE_BYTES > shortage_share(all) / 2)
+        return true;
+    const uint64_t held = count_locked_pages(census_user(process_current()));
+    const uint64_t used = held > frames ? held : frames;
+    shortage_released(SHORTAGE_LOCKED_PAGES, used, all); /* munmap does not report it */
+    return shortage_admits(SHORTAGE_LOCKED_PAGES, used, bytes / PAGE_BYTES, all,
+                           count_locked_pages);
 }
 
 /* How many more frames a system call may lock. */
@@ -151,7 +177,7 @@ bool mlock_admits(const struct region *what, uint64_t bytes)
     /* A program that has moved to an older kernel must not lose malloc. mlock_poll reports it. */
     if (space_future_locks(process_current()->space) != 0 && paging_locked_pages_max() == 0)
         return fits_limit(bytes);
-    return fits_limit(bytes) &&
+    return fits_limit(bytes) && fits_share(bytes) &&
            (!is_populated(what, what->flags) || mapping_fits_cache(what, bytes));
 }
 
@@ -238,9 +264,10 @@ static int64_t set_range(uint64_t at, uint64_t bytes, unsigned locks)
     if (locks == 0)
         return change_range(space, first, end, 0);
     const bool fits_cache = range_fits_cache(space, first, end, locks);
-    if (!fits_limit(end - first - mlock_bytes(space, first, end)))
+    const uint64_t new_bytes = end - first - mlock_bytes(space, first, end);
+    if (!fits_limit(new_bytes))
         return -ENOMEM;
-    if (!fits_cache)
+    if (!fits_cache || !fits_share(new_bytes))
         return -EAGAIN;
     const struct frame_locks_use before = frame_locks_use();
     const bool had_locks = mlock_bytes(space, first, end) > 0;
@@ -290,7 +317,8 @@ int64_t linux_mlockall(unsigned flags)
     if (!mlock_is_permitted())
         return -EPERM;
     if ((flags & MCL_CURRENT) != 0 &&
-        (!range_fits_cache(space, 0, PROGRAMS_END, locks) || space_bytes(space) > mlock_limit()))
+        (!range_fits_cache(space, 0, PROGRAMS_END, locks) || space_bytes(space) > mlock_limit() ||
+         !fits_share(space_bytes(space) - mlock_bytes(space, 0, PROGRAMS_END))))
         return -ENOMEM;
     if (paging_locked_pages_max() == 0)
         return -ENOMEM;

@@ -12,6 +12,7 @@
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
+#include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 
@@ -76,7 +77,7 @@ static bool fits_data_limit(const struct process *process, uint64_t bytes)
 static int64_t check_limits(const struct process *process, const struct region *what,
                             uint64_t bytes)
 {
-    if (bytes > STACK_END)
+    if (bytes > PROGRAM_END)
         return -ENOMEM;
     bytes = PAGE_UP(bytes);
     if (!mlock_admits(what, bytes))
@@ -130,7 +131,7 @@ static int64_t replace_range(struct space *space, uint64_t first, uint64_t end,
 static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
                    const struct region *what)
 {
-    if (!fixed || !space_is_for_programs(space, at, PAGE_UP(bytes)))
+    if (!fixed || !space_may_map(space, at, PAGE_UP(bytes), what->prot))
         return space_map(space, at, bytes, fixed, what);
     int64_t error = replace_range(space, at, at + PAGE_UP(bytes), what);
     return error != 0 ? error : (int64_t)at;
@@ -298,14 +299,14 @@ static int64_t check_change(const struct change *change)
     unsigned flags = change->flags;
     bool moves = (flags & MREMAP_MAYMOVE) != 0, keeps = (flags & MREMAP_DONTUNMAP) != 0;
     if ((flags & ~(unsigned)(MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP)) != 0 ||
-        at % PAGE_BYTES != 0 || change->wanted == 0 || change->wanted > STACK_END ||
+        at % PAGE_BYTES != 0 || change->wanted == 0 || change->wanted > PROGRAM_END ||
         (keeps && (!moves || change->bytes != change->wanted)))
         return -EINVAL;
     if ((flags & MREMAP_FIXED) == 0 && !keeps)
         return 0;
     bool overlaps = to < at + change->bytes && at < to + change->wanted;
-    return !moves || to % PAGE_BYTES != 0 || to > STACK_END - change->wanted || overlaps ? -EINVAL
-                                                                                         : 0;
+    bool fits = to % PAGE_BYTES == 0 && to <= PROGRAM_END - change->wanted;
+    return moves && fits && !overlaps ? 0 : -EINVAL;
 }
 
 static int64_t move_region(struct space *space, const struct change *change,
@@ -335,7 +336,7 @@ int64_t linux_mremap(uint64_t at, uint64_t bytes, uint64_t wanted, unsigned flag
     const struct process *process = process_current();
     struct space *space = process->space;
     const struct change change = {at, PAGE_UP(bytes), PAGE_UP(wanted), to, flags};
-    int64_t error = bytes > STACK_END ? -EINVAL : check_change(&change);
+    int64_t error = bytes > PROGRAM_END ? -EINVAL : check_change(&change);
     if (error != 0)
         return error;
     const struct region *region = space_region(space, at);
@@ -385,7 +386,7 @@ int64_t linux_brk(uint64_t end)
     uint64_t before = PAGE_UP(process->brk), after = PAGE_UP(end);
     const struct region what = {.prot = PROT_READ | PROT_WRITE,
                                 .flags = region_flags(process->space, 0)};
-    if (end < process->brk_start || end > process->brk_start + BREAK_BYTES ||
+    if (end < process->brk_start || end > PROGRAM_END ||
         end - process->brk_start > process_limit(process, RLIMIT_DATA))
         return (int64_t)process->brk;
     if (after > before && (check_limits(process, &what, after - before) != 0 ||

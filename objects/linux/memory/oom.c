@@ -6,6 +6,7 @@
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/files/kmsg.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/pid_namespace.h"
@@ -104,6 +105,8 @@ static const struct process *choose(bool for_file)
         if (can_end(process) && space_was_cleared(process->space))
             return process; /* it has more to give */
     }
+    if (for_file && budget_has_promise())
+        return process_current() != NULL && can_end(process_current()) ? process_current() : NULL;
     if (for_file && !shortage_is_exempt())
         return largest_of(credentials_current()->uids[EFFECTIVE], pid_namespace_current());
     const struct process *most = largest_of(ANY_USER, NULL);

@@ -16,6 +16,8 @@ int oom_score(const struct process *process);
 
 /* Kills a process and frees its memory at once, or a chunk of it if it is large. The victim is:
  * - if the caller has reached a memory.max, the largest process in that control group;
+ * - if the page is `for_file` and programs have a promise (budget.h), the caller: what others free
+ *   stays promised;
  * - if an ordinary user needs a page `for_file`, that user's largest in the caller's PID namespace,
  *   because killing others would not make room for files;
  * - else the largest, or if it is small (OOM_LARGE_SHARE), the largest of the user who uses most,

@@ -6,6 +6,9 @@
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/regions.h"
+#include "objects/linux/memory/space_internal.h"
+#include "objects/linux/process/census.h"
+#include "objects/linux/process/process.h"
 #include "objects/linux/process/shortage.h"
 
 /* Stands at the beginning of its frame. */
@@ -16,6 +19,7 @@ struct region_slab {
 };
 
 #define PLACES ((PAGE_BYTES - sizeof(struct region_slab)) / sizeof(struct region))
+#define PLACES_MAX (2ull * REGIONS_ALL_MAX) /* so that one user can have nearly that many */
 
 static struct region_slab *open_slabs;
 static uint32_t places_used; /* without those that an earlier release gave */
@@ -36,10 +40,20 @@ static void close_slab(const struct region_slab *slab)
         slab->next->previous = slab->previous;
 }
 
+static uint64_t weigh_regions(const struct process *process)
+{
+    return process->space == NULL ? 0 : process->space->regions.count / process->space->users;
+}
+
+static uint64_t count_regions(uint32_t user)
+{
+    return census_sum(user, weigh_regions);
+}
+
 struct region *region_slab_alloc(void)
 {
     struct region_slab *slab = open_slabs;
-    if (!shortage_admits(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX))
+    if (!shortage_admits(SHORTAGE_MAPPINGS, places_used, 1, PLACES_MAX, count_regions))
         return NULL;
     if (slab == NULL) {
         uint64_t count = 1;
@@ -63,7 +77,7 @@ void region_slab_free(struct region *region)
 {
     struct region_slab *slab = (struct region_slab *)((uint64_t)region & ~(PAGE_BYTES - 1));
     places_used -= places_used > 0;
-    shortage_released(SHORTAGE_MAPPINGS, places_used, REGIONS_ALL_MAX);
+    shortage_released(SHORTAGE_MAPPINGS, places_used, PLACES_MAX);
     if (slab->used-- == PLACES)
         open_slab(slab);
     region->next = slab->free;
@@ -76,5 +90,5 @@ void region_slab_free(struct region *region)
 
 struct table_use table_use_mappings(void)
 {
-    return (struct table_use){places_used, REGIONS_ALL_MAX};
+    return (struct table_use){places_used, PLACES_MAX};
 }

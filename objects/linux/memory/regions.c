@@ -35,30 +35,30 @@ struct region *regions_before(const struct regions *regions, uint64_t at)
     return found;
 }
 
-/* True: there is room at *at. False: none in this part; *at stands behind it. */
-static bool seek_gap(const struct region *part, uint64_t *at, uint64_t bytes)
+/* True: there is room just below *end. False: none in this part; *end is below it. */
+static bool seek_gap(const struct region *part, uint64_t *end, uint64_t bytes)
 {
-    if (part == NULL || part->highest <= *at)
+    if (part == NULL || part->lowest >= *end)
         return false;
-    if (*at < part->lowest && part->lowest - *at >= bytes)
+    if (*end > part->highest && *end - part->highest >= bytes)
         return true;
-    if (*at <= part->lowest && part->gap < bytes) {
-        *at = part->highest;
+    if (*end >= part->highest && part->gap < bytes) {
+        *end = part->lowest;
         return false;
     }
-    if (seek_gap(part->below, at, bytes))
+    if (seek_gap(part->above, end, bytes))
         return true;
-    if (*at < part->first && part->first - *at >= bytes)
+    if (*end > part->end && *end - part->end >= bytes)
         return true;
-    if (part->end > *at)
-        *at = part->end;
-    return seek_gap(part->above, at, bytes);
+    if (part->first < *end)
+        *end = part->first;
+    return seek_gap(part->below, end, bytes);
 }
 
-uint64_t regions_find_gap(const struct regions *regions, uint64_t from, uint64_t bytes)
+uint64_t regions_find_gap(const struct regions *regions, uint64_t end, uint64_t bytes)
 {
-    (void)seek_gap(regions->top, &from, bytes);
-    return from;
+    (void)seek_gap(regions->top, &end, bytes);
+    return end > bytes ? end - bytes : 0;
 }
 
 /* --- Changes ---------------------------------------------------------------------------------- */

@@ -45,8 +45,9 @@ struct regions {
 struct region *regions_find(const struct regions *regions, uint64_t at);
 /* The last one that begins before `at`; NULL: none. */
 struct region *regions_before(const struct regions *regions, uint64_t at);
-/* The lowest address >= `from` with `bytes` unmapped. The caller checks the upper limit. */
-uint64_t regions_find_gap(const struct regions *regions, uint64_t from, uint64_t bytes);
+/* The highest address with `bytes` unmapped below `end`; 0: none. The caller checks the lower
+ * limit. */
+uint64_t regions_find_gap(const struct regions *regions, uint64_t end, uint64_t bytes);
 
 /* The region's range must be free. */
 void regions_add(struct regions *regions, struct region *region);

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 
 struct region_before_7 {
@@ -18,6 +17,8 @@ struct region_before_7 {
     uint64_t lowest, highest, gap;
     uint64_t height;
 };
+
+#define STACK_END 0x3fff00000000ull /* of every process in that form */
 
 /* `flags` was padding, which may hold anything. */
 static void convert_regions(struct state_memory *memory)

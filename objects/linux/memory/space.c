@@ -27,11 +27,6 @@ struct space *spaces_next(const struct space *previous)
     return previous == NULL ? spaces : previous->next;
 }
 
-void space_let_overlap(struct space *space)
-{
-    tables_mark_overlap(&space->tables);
-}
-
 bool spaces_overlap(void)
 {
     const struct space *space = spaces;

@@ -43,6 +43,10 @@ void space_enter(struct space *space);
 struct space *space_entered(void);
 struct space *spaces_next(const struct space *previous);
 
+/* Mappings without an address go below `base` from now on. A fork inherits it. */
+void space_set_mmap_base(struct space *space, uint64_t base);
+/* Where a mapping without an address would go. 0: there is no room. */
+uint64_t space_find_room(const struct space *space, uint64_t bytes);
 /* As mmap(2), with the attributes of `what`; `at` is a hint (0: none) unless `fixed`. Adds its own
  * reference to the inode. Returns the address, or -ENOMEM. */
 int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
@@ -51,7 +55,7 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
 int64_t space_unmap(struct space *space, uint64_t at, uint64_t bytes);
 
 /* As mprotect(2); stops at the first error. -ENOMEM: a gap, or a split failed. -EACCES: the file
- * forbids `rights`, or they include PROT_EXEC where the space overlaps the world's memory. */
+ * or space_may_map forbids `rights`. */
 int64_t space_protect(struct space *space, uint64_t at, uint64_t bytes, unsigned rights);
 /* A change to the attributes of regions. */
 struct region_change {
@@ -86,13 +90,14 @@ uint64_t space_next_frame(const struct space *space, uint64_t *at, uint64_t end)
 
 /* Whether the page is past the end of the region's file, or a hole on a full volume. */
 bool space_is_beyond(const struct region *region, uint64_t address);
-/* Lets the space map data at the addresses of the world's own memory (include/abi_overlap.h).
- * Children inherit this. On a node without that support, all its page faults fail. */
-void space_let_overlap(struct space *space);
 bool spaces_overlap(void);
-/* Whether the program may map this range. */
+/* Whether the range can be mapped with `rights`. With none, all of a program's addresses can. Data
+ * at the addresses of the world's own memory makes the space and its children overlap it
+ * (include/abi_overlap.h); on a node without that support, all their page faults then fail. */
+bool space_may_map(const struct space *space, uint64_t at, uint64_t bytes, unsigned rights);
+/* Whether the range can hold data without making the space overlap. */
 bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes);
-/* Whether it may, and the range is unmapped. */
+/* Whether it can, and the range is unmapped. */
 bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes);
 /* The region at `at`, or the next one. */
 const struct region *space_region(const struct space *space, uint64_t at);

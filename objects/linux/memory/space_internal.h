@@ -6,11 +6,10 @@
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 
-/* Fixed-address programs lie below the world's own memory or overlap it. All others lie above the
- * highest address that it can grow to. */
-#define LOWEST 0x10000ull
-#define ANYWHERE ABI_OWN_END
-#define HIGHEST 0x3fff00000000ull
+#define LOWEST 0x10000ull /* vm.mmap_min_addr */
+/* For a space whose `mmap_base` is 0. Those of earlier releases have their program and their stack
+ * from here on. */
+#define MMAP_BASE_DEFAULT 0x200000000000ull
 
 struct space {
     struct space *next;
@@ -21,7 +20,7 @@ struct space {
     uint64_t was_cleared;
     uint64_t future_locks;
     uint64_t writable_code; /* see writable_code.c */
-    uint64_t reserved[1];
+    uint64_t mmap_base;
 };
 
 /* Merges the region that ends at `at` with the one that begins there, if they are alike. */

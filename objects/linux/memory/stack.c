@@ -79,21 +79,24 @@ static uint64_t arguments_bytes(const struct start *start)
     return (uint64_t)(text - start->argv.text);
 }
 
-int64_t stack_make(struct process *process, const struct start *start, bool is_executable)
+int64_t stack_make(struct process *process, const struct start *start, const struct layout *layout,
+                   bool is_executable)
 {
     const struct region stack = {.prot = PROT_READ | PROT_WRITE | (is_executable ? PROT_EXEC : 0),
                                  .flags = REGION_GROWS_DOWN};
     const uint64_t bytes =
         PAGE_UP(start->argv.bytes + start->argv.count * sizeof(uint64_t)) + STACK_FIRST_BYTES;
     const struct credentials *cred = &process->cred;
+    const uint64_t end = layout->stack_end;
     uint64_t vdso = vdso_map(process->space);
-    if (vdso == 0 || space_map(process->space, STACK_END - bytes, bytes, true, &stack) < 0)
+    if (vdso == 0 || space_map(process->space, end - bytes, bytes, true, &stack) < 0)
         return -ENOMEM;
     uint8_t random[16];
     abi_entropy(random, sizeof random);
-    struct writer writer = {.at = STACK_END - 16};
+    struct writer writer = {.at = end - 16};
     uint64_t named = put(&writer, start->path, strlen(start->path) + 1);
     uint64_t argv = put(&writer, start->argv.text, start->argv.bytes);
+    writer.at -= layout->stack_padding;
     uint64_t chance = put(&writer, random, sizeof random);
     uint64_t platform = put(&writer, PLATFORM, sizeof PLATFORM);
     bool secure = cred->has_gained || cred->uids[REAL] != cred->uids[EFFECTIVE] ||
@@ -132,6 +135,11 @@ int64_t stack_make(struct process *process, const struct start *start, bool is_e
     process->arguments[1] = process->environment[0] = argv + arguments_bytes(start);
     process->environment[1] = argv + start->argv.bytes;
     return writer.failed ? -ENOMEM : (int64_t)first;
+}
+
+uint64_t stack_start(const struct process *process)
+{
+    return process->auxv[0];
 }
 
 bool stack_may_grow(const struct space *space, const struct region *stack,

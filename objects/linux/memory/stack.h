@@ -6,6 +6,7 @@
 
 #include "objects/linux/memory/argv.h"
 #include "objects/linux/memory/image.h"
+#include "objects/linux/memory/layout.h"
 
 struct process;
 struct region;
@@ -19,7 +20,11 @@ struct start {
 
 /* Maps and fills the initial stack in the process's space, which must be entered, and records where
  * the strings are. Returns the stack pointer, or -ENOMEM. */
-int64_t stack_make(struct process *process, const struct start *start, bool is_executable);
+int64_t stack_make(struct process *process, const struct start *start, const struct layout *layout,
+                   bool is_executable);
+
+/* An address in the initial stack, above all its frames. */
+uint64_t stack_start(const struct process *process);
 
 /* Whether a fault at `page` may extend `stack`. `below` is the preceding region, or NULL. */
 bool stack_may_grow(const struct space *space, const struct region *stack,

@@ -8,8 +8,8 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/options.h"
@@ -49,15 +49,15 @@ static uint64_t left_of(uint64_t most, uint64_t used)
 static void report_room(const struct volume *volume, struct file_system *reported)
 {
     uint64_t pages = abi_info()->heap_bytes / PAGE_BYTES;
-    uint64_t kept = (pages < FRAMES_SHARED_MAX ? pages : FRAMES_SHARED_MAX) / FRAMES_KEPT_SHARE;
-    uint64_t free = left_of(frames_free(), kept);
+    uint64_t free = frames_available();
     reported->blocks = volume == mount_first()->volume ? pages
                        : volume->pages_max != 0        ? volume->pages_max
                                                        : volume->pages + free;
     reported->free_blocks =
         volume->pages_max != 0 ? left_of(volume->pages_max, volume->pages) : free;
     reported->available_blocks = reported->free_blocks < free ? reported->free_blocks : free;
-    if (volume == mount_first()->volume && volume->pages_max == 0 && !paging_world_fits()) {
+    if (volume == mount_first()->volume && volume->pages_max == 0 &&
+        (!paging_world_fits() || budget_has_promise())) {
         /* As on a disk, what is set aside is neither used nor available. */
         reported->blocks = abi_info()->memory_bytes / PAGE_BYTES;
         reported->free_blocks = reported->blocks - frames_used();

@@ -55,7 +55,7 @@ static void add_region(struct footprint *sum, const struct region *region, bool 
     const uint64_t bytes = region->end - region->first;
     const bool is_data = (region->prot & PROT_WRITE) != 0 && !region->shared;
     const bool is_code = (region->prot & (PROT_WRITE | PROT_EXEC)) == PROT_EXEC;
-    const bool is_stack = region->end == STACK_END || (region->flags & REGION_GROWS_DOWN) != 0;
+    const bool is_stack = (region->flags & REGION_GROWS_DOWN) != 0;
     sum->locked += (region->flags & REGION_LOCKED) != 0 ? bytes : 0;
     if (is_data)
         *(is_stack ? &sum->stack : &sum->data) += bytes;

@@ -12,6 +12,7 @@
 #include "objects/linux/memory/oom.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/stack.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/task.h"
@@ -111,7 +112,8 @@ static const char *place_name(const struct region *region, char path[PATH_BYTES_
 {
     if (region->inode == NULL) {
         bool is_heap = region->first < process->brk && region->end > process->brk_start;
-        return region->end == STACK_END ? "[stack]" : is_heap ? "[heap]" : "";
+        bool is_stack = stack_start(process) - region->first < region->end - region->first;
+        return is_stack ? "[stack]" : is_heap ? "[heap]" : "";
     }
     if (region->inode->ino == 0)
         return region->shared ? "/dev/zero (deleted)" : "[vdso]";

@@ -77,9 +77,10 @@ static void descriptors_in_flight(void)
 static void many_udp_sockets(void)
 {
     int count = 0;
+    abuse_raise_limit(RLIMIT_NOFILE);
     while (socket(AF_INET, SOCK_DGRAM, 0) >= 0)
         count++;
-    REQUIRE(errno == ENOBUFS && count > 800 && count < 1024 * 9 / 10);
+    REQUIRE(errno == ENOBUFS && count > 2000 && count < 8192);
 }
 
 static void full_connections(void)

@@ -243,7 +243,9 @@ static void share(char **words)
     for (char *at; (at = *words) != NULL; words++) {
         start_as((uid_t)strtol(at, &at, 10), spin);
         const pid_t child = children[count - 1];
-        REQUIRE(setpriority(PRIO_PROCESS, (id_t)child, (int)strtol(at + 1, &at, 10)) == 0);
+        const int level = (int)strtol(at + 1, &at, 10); /* above 19: SCHED_IDLE */
+        REQUIRE(level > 19 ? sched_setscheduler(child, SCHED_IDLE, &(struct sched_param){0}) == 0
+                           : setpriority(PRIO_PROCESS, (id_t)child, level) == 0);
         REQUIRE(pin(child, strtoul(at + 1, NULL, 10)) == 0);
     }
     usleep(200000);

@@ -18,6 +18,7 @@
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/sysctl.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/compaction.h"
 #include "objects/linux/memory/frame_locks.h"
 #include "objects/linux/memory/kernel_calls.h"
@@ -31,6 +32,7 @@
 #include "objects/linux/memory/writable_code.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/paging/paging.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/credentials.h"
 #include "objects/linux/process/lending.h"
 #include "objects/linux/process/shortage.h"
@@ -75,6 +77,11 @@ bool kernel_allows_overlap(void)
     return false;
 }
 
+uint64_t kernel_programs_end(void)
+{
+    return ABI_PROGRAMS_END;
+}
+
 uint64_t kernel_discard(uint64_t at, uint64_t bytes)
 {
     uint64_t step = bytes < 100 * PAGE_BYTES ? bytes : 100 * PAGE_BYTES;
@@ -108,6 +115,17 @@ uint64_t memcg_take_frames(uint64_t *count, enum charge charge)
     return frames_take_some(count);
 }
 
+bool budget_has_promise(void)
+{
+    return false;
+}
+
+uint64_t budget_program_allowance(uint64_t extra)
+{
+    (void)extra;
+    return UINT64_MAX;
+}
+
 bool compaction_make_run(uint64_t count)
 {
     (void)count;
@@ -118,6 +136,12 @@ uint64_t sysctl_get(enum sysctl setting)
 {
     assert_int_equal(setting, SYSCTL_MAX_MAP_COUNT);
     return REGIONS_MAX;
+}
+
+uint64_t census_sum(uint32_t user, uint64_t (*weigh)(const struct process *process))
+{
+    (void)user, (void)weigh;
+    return 0;
 }
 
 void memcg_uncharge(uint64_t frame)
@@ -208,7 +232,7 @@ void inode_release(struct inode *inode)
     (void)inode;
 }
 
-/* A space with a thread on another core, and that thread's view of the page at ANYWHERE. */
+/* A space with a thread on another core, and that thread's view of the page at ABI_OWN_END. */
 static struct space *lent;
 static uint64_t lent_entry;
 
@@ -216,7 +240,7 @@ void lending_recall_space(uint64_t root)
 {
     if (lent == NULL || lent->tables.root != root)
         return;
-    assert_int_equal(*tables_entry(&lent->tables, ANYWHERE), lent_entry);
+    assert_int_equal(*tables_entry(&lent->tables, ABI_OWN_END), lent_entry);
     assert_true(frame_user_count(tables_frame(lent_entry)) > 0);
     lent = NULL;
 }
@@ -477,12 +501,13 @@ static void test_regions_find_what_a_search_of_all_finds(void **state)
         if (!in[at])
             regions_add(&regions, &all[at]);
         in[at] = !in[at];
-        uint64_t gap = from * 10;
-        for (uint64_t i = 0; i < WINDOW; i++) {
-            if (in[i] && all[i].end > gap && all[i].first < gap + wanted)
-                gap = all[i].end;
+        uint64_t end = from * 10;
+        for (uint64_t i = WINDOW; i-- > 0;) {
+            if (in[i] && all[i].first < end && all[i].end + wanted > end)
+                end = all[i].first;
         }
-        assert_int_equal(regions_find_gap(&regions, from * 10, wanted), gap);
+        assert_int_equal(regions_find_gap(&regions, from * 10, wanted),
+                         end > wanted ? end - wanted : 0);
         if (step % 100 == 0)
             regions_check(&regions);
     }
@@ -618,7 +643,7 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
 {
     (void)state;
     const uint64_t count = 300, bytes = count * TABLE_COVERS, before = frames_free();
-    const uint64_t first = ANYWHERE + TABLE_COVERS - PAGE_BYTES, to = first + 2 * bytes;
+    const uint64_t first = ABI_OWN_END + TABLE_COVERS - PAGE_BYTES, to = first + 2 * bytes;
     const struct region what = {.prot = PROT_READ | PROT_WRITE};
     struct space *space = space_new();
     assert_int_equal(space_map(space, first, bytes, true, &what), first);
@@ -748,7 +773,7 @@ static void test_space_gives_tables_back_that_hold_nothing(void **state)
     struct space *space = space_new();
     const struct region what = {.prot = PROT_READ | PROT_WRITE};
     uint64_t before = space_frames(space);
-    for (uint64_t at = ABI_OWN_END; at < HIGHEST; at += 1ull << 38) {
+    for (uint64_t at = ABI_OWN_END; at < ABI_FAR_BASE; at += 1ull << 38) {
         assert_true(space_map(space, at, PAGE_BYTES, true, &what) > 0);
         assert_true(space_reach(space, at, true));
         assert_int_equal(space_unmap(space, at, PAGE_BYTES), 0);
@@ -785,7 +810,7 @@ static void test_truncation_visits_regions_only_of_a_mapped_file(void **state)
 static struct space *space_with(struct region what)
 {
     struct space *space = space_new();
-    assert_int_equal(space_map(space, ANYWHERE, 4 * TABLE_COVERS, true, &what), ANYWHERE);
+    assert_int_equal(space_map(space, ABI_OWN_END, 4 * TABLE_COVERS, true, &what), ABI_OWN_END);
     return space;
 }
 
@@ -793,8 +818,8 @@ static struct space *space_with(struct region what)
 static struct space *lend(struct space *space)
 {
     assert_null(lent);
-    assert_true(space_reach(space, ANYWHERE, false));
-    lent_entry = *tables_entry(&space->tables, ANYWHERE);
+    assert_true(space_reach(space, ABI_OWN_END, false));
+    lent_entry = *tables_entry(&space->tables, ABI_OWN_END);
     return lent = space;
 }
 
@@ -803,11 +828,11 @@ static void test_threads_are_recalled_before_a_page_goes(void **state)
     (void)state;
     struct space *space = space_with((struct region){.prot = PROT_READ | PROT_WRITE});
     struct space *child = space_fork(lend(space));
-    assert_true(space_reach(lend(space), ANYWHERE, true));
-    assert_true(space_move(lend(space), ANYWHERE, PAGE_BYTES, ANYWHERE + TABLE_COVERS));
-    space_forget_pages(lend(space), ANYWHERE + TABLE_COVERS, PAGE_BYTES);
-    tables_trim(&lend(space)->tables, ANYWHERE + TABLE_COVERS, PROGRAMS_END);
-    assert_int_equal(space_unmap(lend(space), ANYWHERE, PAGE_BYTES), 0);
+    assert_true(space_reach(lend(space), ABI_OWN_END, true));
+    assert_true(space_move(lend(space), ABI_OWN_END, PAGE_BYTES, ABI_OWN_END + TABLE_COVERS));
+    space_forget_pages(lend(space), ABI_OWN_END + TABLE_COVERS, PAGE_BYTES);
+    tables_trim(&lend(space)->tables, ABI_OWN_END + TABLE_COVERS, PROGRAMS_END);
+    assert_int_equal(space_unmap(lend(space), ABI_OWN_END, PAGE_BYTES), 0);
     space_release(lend(child));
     assert_null(lent);
     space_release(space);
@@ -817,9 +842,9 @@ static void test_new_pages_and_rights_recall_nobody(void **state)
 {
     (void)state;
     struct space *space = lend(space_with((struct region){.prot = PROT_READ}));
-    assert_int_equal(space_protect(space, ANYWHERE, 2 * TABLE_COVERS, PROT_WRITE), 0);
-    assert_true(space_reach(space, ANYWHERE, true));
-    assert_true(space_reach(space, ANYWHERE + TABLE_COVERS, true));
+    assert_int_equal(space_protect(space, ABI_OWN_END, 2 * TABLE_COVERS, PROT_WRITE), 0);
+    assert_true(space_reach(space, ABI_OWN_END, true));
+    assert_true(space_reach(space, ABI_OWN_END + TABLE_COVERS, true));
     assert_non_null(lent);
     lent = NULL;
     space_release(space);
@@ -854,7 +879,8 @@ static void test_own_writable_code_pins_only_threads(void **state)
     (void)state;
     struct space *space = space_with((struct region){.prot = PROT_EXEC});
     assert_false(writable_code_pins(space, true));
-    assert_int_equal(space_protect(lend(space), ANYWHERE, PAGE_BYTES, PROT_WRITE | PROT_EXEC), 0);
+    assert_int_equal(space_protect(lend(space), ABI_OWN_END, PAGE_BYTES, PROT_WRITE | PROT_EXEC),
+                     0);
     assert_null(lent);
     struct space *child = space_fork(space);
     assert_true(writable_code_pins(space, true) && writable_code_pins(child, true));
