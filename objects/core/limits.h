@@ -29,8 +29,11 @@
 #define SESSION_COLUMNS 80            /* until a terminal says its size */
 #define SESSION_ROWS 24
 
-/* Connections to ports 7000 and 22: viewers of sessions and running `exec` requests. */
-#define VIEWERS_MAX 48
+/* Connections to the world's own ports (port_clients_max in objects/session/port.h). */
+#define VIEWERS_MAX 48                /* in static arrays; also the bound on clients in the smallest world */
+#define PORT_WORLD_BYTES_PER_CLIENT (5u << 20) /* a login takes 60 KiB; the rest is for its programs */
+#define PORT_SCAN_NS 10000000ull      /* between scans of many clients while threads run: one time slice */
+#define PORT_CLIENTS_MAX 512u         /* all ordinary users have twice as many: as many as there are terminals */
 #define VIEWER_LINE_BYTES_MAX 8192    /* of one line of a viewer without a terminal */
 #define VIEWER_GREETING_MS 300        /* without a first line for so long, the viewer gets session `main` */
 #define VIEWER_SOURCE_MS 10000        /* without more of an exec's source for so long, it is given up: it holds memory and a place */
@@ -109,7 +112,6 @@
 #define SSH_PORT 22
 #define SSH_LOGIN_MS 120000           /* from the first byte to the login: people type passphrases */
 #define SSH_FAREWELL_MS 5000          /* for which a client that was told why it is over may take to close */
-#define SSH_STRANGERS_MAX 10          /* clients that have not logged in; the one that tries longest gives way */
 #define SSH_TRIES_MAX 30              /* requests to log in: an agent offers all its keys */
 #define SSH_LOGIN_BYTES_MAX 64u       /* longer than any session's name, which is refused by its own rule */
 #define SSH_KEY_BLOB_BYTES_MAX 2200u  /* of a user's public key: RSA of 16384 bits */
@@ -123,11 +125,10 @@
 #define SSH_OUTPUT_BYTES 12288u       /* sealed, on its way to TCP: a fifth of what that takes */
 #define SSH_HELD_BYTES 2048u          /* answers that wait for the end of a key exchange: some 200 */
 #define SSH_CHANNELS_MAX 32           /* of a connection: a browser through `ssh -L` opens up to 20 */
-#define SSH_CHANNELS_SURE 4           /* ... and so many when memory is short, though others have to go */
+#define SSH_CHANNELS_SURE 4           /* ... of which remote forwards leave so many to the client's own requests */
 #define SSH_WINDOW_BYTES 32768u       /* a power of two; input of a channel that waits. With a commit between two windows 2 MB/s */
 #define TYPED_AHEAD_BYTES_MAX 4096u   /* at a terminal, for a program that does not read; then they are forgotten, as Ctrl-C has to come through */
 #define SSH_DATA_BYTES_MAX 8192u      /* of a channel's input in one packet */
-#define SSH_MEMORY_PAGES_MAX 2048u    /* for clients: for as many connections as there can be, with some channels each */
 #define SSH_KEY_PACKETS_MAX (1u << 30) /* with one key; counts repeat after 1 << 32 */
 #define SSH_KEY_USE_MAX (1ull << 30)  /* bytes with one key, as OpenSSH has it */
 

@@ -620,6 +620,11 @@ bool threads_have_realtime(void)
     return STATE(realtime_count) != 0;
 }
 
+bool threads_have_runnable(void)
+{
+    return urgent.first != NULL || others.first != NULL;
+}
+
 uint8_t threads_top_priority(void)
 {
     return urgent.first == NULL ? 0 : urgent.first->priority;

@@ -177,6 +177,8 @@ void thread_move_behind_equals(struct thread *thread);
 
 /* Whether any thread has a priority. */
 bool threads_have_realtime(void);
+/* Whether any thread is queued to run. */
+bool threads_have_runnable(void);
 /* The highest priority in the run queue, which the running thread is not in. */
 uint8_t threads_top_priority(void);
 /* The nearest deadline of a parked real-time thread, or ABI_NEVER. */

@@ -33,7 +33,7 @@ bool network_census(unsigned index, struct network_census_row *row)
          tunable_get(TUNABLE_MAX_TW_BUCKETS)},
         {"net_namespace", netns_count(), NETNS_MAX},
         {"published_port", publish_count(), PUBLISHED_PORTS_MAX},
-        {"ip_membership", groups_membership_count(), GROUPS_MEMBERSHIPS_MAX},
+        {"ip_membership", groups_use_of(NULL).memberships, GROUPS_MEMBERSHIPS_MAX},
     };
     if (index - MEMP_MAX >= sizeof tables / sizeof *tables)
         return false;

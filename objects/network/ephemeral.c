@@ -15,27 +15,35 @@ static bool list_has(const struct tcp_pcb *pcb, uint16_t port)
     return pcb != NULL;
 }
 
-static bool tcp_is_free(uint16_t port)
+/* These two return for how many ports in a row, from `port` on, they know that they are taken. */
+
+static unsigned tcp_taken_from(uint16_t port)
 {
-    return tcp_index_port_count(port) == 0;
+    return tcp_index_port_count(port) != 0;
 }
 
-static bool udp_is_free(uint16_t port)
+/* One pass over the sockets covers 63 ports, as thousands in a row may be taken. */
+static unsigned udp_taken_from(uint16_t port)
 {
-    const struct udp_pcb *pcb = udp_pcbs;
-    while (pcb != NULL && pcb->local_port != port)
-        pcb = pcb->next;
-    return pcb == NULL;
+    uint64_t taken = 0;
+    for (const struct udp_pcb *pcb = udp_pcbs; pcb != NULL; pcb = pcb->next) {
+        const unsigned offset = (unsigned)pcb->local_port - port;
+        taken |= offset < 63 ? 1ull << offset : 0;
+    }
+    return (unsigned)__builtin_ctzll(~taken);
 }
 
-static uint16_t search(uint16_t *last, bool (*is_free)(uint16_t port))
+static uint16_t search(uint16_t *last, unsigned (*taken_from)(uint16_t port))
 {
     const unsigned first = tunable_get(TUNABLE_LOCAL_PORT_FIRST);
     const unsigned count = tunable_get(TUNABLE_LOCAL_PORT_LAST) + 1 - first;
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned tried = 0, taken; tried < count; tried += taken) {
         *last = (uint16_t)(first + (*last + 1u - first) % count);
-        if (is_free(*last))
+        taken = taken_from(*last);
+        taken = LWIP_MIN(taken, first + count - *last);
+        if (taken == 0)
             return *last;
+        *last = (uint16_t)(*last + taken - 1);
     }
     return 0;
 }
@@ -59,13 +67,13 @@ static uint16_t reuse_time_wait(void)
 
 uint16_t ephemeral_tcp_port(uint16_t *last)
 {
-    const uint16_t port = search(last, tcp_is_free);
+    const uint16_t port = search(last, tcp_taken_from);
     return port != 0 ? port : reuse_time_wait();
 }
 
 uint16_t ephemeral_udp_port(uint16_t *last)
 {
-    return search(last, udp_is_free);
+    return search(last, udp_taken_from);
 }
 
 uint16_t ephemeral_shared_port(const struct tcp_pcb *pcb)

@@ -61,18 +61,22 @@ static bool is_first_on_wire(const struct membership *membership)
     return *find(NULL, &membership->group, LINK_WIRE) == membership;
 }
 
+struct groups_use groups_use_of(const struct dgram_socket *dgram)
+{
+    struct groups_use use = {0};
+    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
+        if (dgram != NULL && one->dgram_socket != dgram)
+            continue;
+        use.memberships++;
+        use.groups += is_first_on_wire(one);
+    }
+    return use;
+}
+
 static bool has_room(const struct dgram_socket *dgram, const struct endpoint *group, unsigned link)
 {
-    unsigned all = 0, own = 0, on_wire = 0;
-    unsigned eighths = ip_get_option(dgram->port, SOF_ORDINARY) != 0 ? 7 : 8;
-    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next) {
-        all++;
-        own += one->dgram_socket == dgram;
-        on_wire += is_first_on_wire(one);
-    }
-    bool is_new = link == LINK_WIRE && *find(NULL, group, link) == NULL;
-    return own < GROUPS_OF_MAILBOX_MAX && all < GROUPS_MEMBERSHIPS_MAX / 8 * eighths &&
-           (!is_new || on_wire < FRAME_FILTER_GROUPS_MAX / 8 * eighths);
+    return groups_use_of(dgram).memberships < GROUPS_OF_MAILBOX_MAX &&
+           groups_admit_join(link == LINK_WIRE && *find(NULL, group, link) == NULL);
 }
 
 static void leave(struct membership **at)
@@ -204,12 +208,4 @@ void groups_list(struct frame_filter *filter)
             memcpy(filter->groups[filter->group_count++], one->group.address6,
                    address_bytes(&one->group));
     }
-}
-
-unsigned groups_membership_count(void)
-{
-    unsigned count = 0;
-    for (const struct membership *one = STATE(memberships); one != NULL; one = one->next)
-        count++;
-    return count;
 }

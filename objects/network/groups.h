@@ -4,7 +4,7 @@
  * is always in its all-hosts group.
  *
  * Limits: GROUPS_* in objects/core/limits.h, and FRAME_FILTER_GROUPS_MAX distinct groups on the
- * NIC. An eighth of both totals is reserved for root. */
+ * NIC. groups_admit_join enforces both totals. */
 #ifndef OBJECTS_NETWORK_GROUPS_H
 #define OBJECTS_NETWORK_GROUPS_H
 
@@ -51,7 +51,14 @@ unsigned groups_next(unsigned link, struct endpoint *group);
 /* Adds the NIC's groups to a zeroed filter. */
 void groups_list(struct frame_filter *filter);
 
-/* The total over all sockets. */
-unsigned groups_membership_count(void);
+struct groups_use {
+    unsigned memberships;
+    unsigned groups; /* of the NIC; each counts for its oldest member */
+};
+
+/* Of one socket; NULL: of all. */
+struct groups_use groups_use_of(const struct dgram_socket *dgram);
+/* Defined by the Linux layer: whether the caller may have one more membership. */
+bool groups_admit_join(bool is_new_on_wire);
 
 #endif

@@ -60,6 +60,10 @@ size_t pools_limit(unsigned pool)
     const struct memp_desc *fixed = memp_pools[pool];
     if (pool == MEMP_TCP_SEG || pool == MEMP_PBUF_POOL)
         return fixed->num + pools_heap_bytes_max() / fixed->size;
+    if (pool == MEMP_UDP_PCB)
+        return LWIP_MIN(sockets_max(), UDP_SOCKETS_MAX);
+    if (pool == MEMP_TCP_PCB_LISTEN)
+        return LWIP_MIN(sockets_max(), TCP_LISTENERS_MAX);
     return pool == MEMP_TCP_PCB ? sockets_max() : fixed->num;
 }
 
@@ -70,5 +74,6 @@ size_t pools_shared_bytes(void)
 
 size_t pools_heap_bytes_max(void)
 {
-    return pools_shared_bytes() + sockets_max() * NETWORK_GUARANTEE_COST_BYTES;
+    const size_t sockets = sockets_max() + LWIP_MIN(sockets_max(), UDP_SOCKETS_MAX);
+    return pools_shared_bytes() + sockets * NETWORK_GUARANTEE_COST_BYTES;
 }

@@ -1,4 +1,4 @@
-/* Extends lwIP's static pools of connections, segments and received frames into the heap (heap.h),
+/* Extends lwIP's static pools of sockets, segments and received frames into the heap (heap.h),
  * so that they scale with the world. `pool` is a memp_t. */
 #ifndef OBJECTS_NETWORK_POOLS_H
 #define OBJECTS_NETWORK_POOLS_H

@@ -75,7 +75,7 @@ size_t subscription_write(uint8_t *frame)
     groups_list(filter);
     for (const struct udp_pcb *port = udp_pcbs; port != NULL; port = port->next) {
         uint8_t receives = dgram_of(port) == NULL ? 0 : receives_of(dgram_of(port));
-        if (receives != 0)
+        if ((receives & ~filter->all_ports) != 0)
             add_port(filter, port->local_port, receives);
     }
     if (filter->port_count > 0) {

@@ -22,9 +22,9 @@ class Fragmentation(unittest.TestCase):
         self.addCleanup(machine.stop)
         return machine
 
-    def compare(self, kind, file_bytes=7000):
+    def compare(self, kind, file_bytes=7000, memory_mib=128):
         (whole,), (scattered,) = (
-            measure(self.new_world(), f"fill={file_bytes} {removal} {kind} clear")
+            measure(self.new_world(memory_mib), f"fill={file_bytes} {removal} {kind} clear")
             for removal in ("halve", "thin"))
         self.assertGreater(whole, 100)
         self.assertGreater(scattered, whole * 0.85)
@@ -37,11 +37,11 @@ class Fragmentation(unittest.TestCase):
 
     @slow
     def test_threads_after_files_have_outgrown_the_heaps_arena(self):
-        self.compare("threads", 100)
+        self.compare("threads", 100, memory_mib=192)
 
     @slow
     def test_processes(self):
-        self.compare("processes=120")
+        self.compare("processes=120", memory_mib=192)
 
     def test_anonymous_pages_move(self):
         before, after = measure(self.new_world(), "pipes scatter=56 pipes")

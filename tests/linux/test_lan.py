@@ -81,7 +81,7 @@ class Lan(unittest.TestCase):
                 "def join():\n"
                 "    u, group = socket(type=SOCK_DGRAM), bytes([239, 0, 0, len(kept)])\n"
                 "    u.setsockopt(0, IP_ADD_MEMBERSHIP, group + bytes(4)); kept.append(u)\n0")
-        for user, count in (1000, 56), (0, 64):
+        for user, count in (1000, 28), (0, 64):
             self.assertEqual(self.do(f"os.seteuid({user})\nwhile True: join()"), "ENOBUFS")
             self.assertEqual(self.do("len(kept)"), count)
         self.assertIsNone(self.do("kept.clear()\njoin()"))

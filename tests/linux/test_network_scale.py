@@ -85,6 +85,24 @@ class Buffers(NetworkTest):
         self.assertEqual(self.do(bind), "EADDRINUSE")
         self.assertEqual(self.do("os.seteuid(0)\nexchange(*pair())"), b"!")
 
+    def test_a_user_at_its_share_gets_no_clients_and_another_user_does(self):
+        def is_answered(source_port, port):
+            self.send(source_port, port, 0, 0, Tap.SYN)
+            return any(one.destination_port == source_port for one in self.segments())
+
+        self.do("os.seteuid(1001); other = create_server(('', 8002)); os.seteuid(0)")
+        self.do("os.seteuid(1000); own = create_server(('', 8001)); held = []")
+        # Two processes, as one gets only 8/9.
+        self.do("if os.fork() == 0: held = [socket() for _ in range(3000)]; time.sleep(1e6)")
+        self.world.rest()
+        self.assertEqual(self.do("while True: held.append(socket())"), "ENOBUFS")
+        self.do("del held[:10]")
+        answered = 0
+        while answered < 20 and is_answered(40000 + answered, 8001):
+            answered += 1
+        self.assertIn(answered, range(9, 13))
+        self.assertTrue(is_answered(50000, 8002))
+
     @slow
     def test_remote_clients_of_a_stuck_server_block_nobody(self):
         self.do("server.listen(1000)")

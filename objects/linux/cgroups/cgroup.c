@@ -62,6 +62,14 @@ uint32_t cgroup_controllers(const struct cgroup *group)
     return group->parent == NULL ? CONTROLLERS_ALL : group->parent->subtree_control;
 }
 
+static uint64_t count_groups(uint32_t user)
+{
+    uint64_t count = 0;
+    for (unsigned i = 0; i < CGROUPS_MAX; i++)
+        count += STATE(cgroups)[i] != NULL && STATE(cgroups)[i]->dir->uid == user;
+    return count;
+}
+
 static bool admits_child(const struct cgroup *group)
 {
     for (uint64_t depth = 1; group != NULL; group = group->parent, depth++) {
@@ -69,7 +77,7 @@ static bool admits_child(const struct cgroup *group)
             group->descendants >= group->descendants_max)
             return false;
     }
-    return shortage_admits(SHORTAGE_CGROUPS, STATE(cgroup_count), CGROUPS_MAX - 1);
+    return shortage_admits(SHORTAGE_CGROUPS, STATE(cgroup_count), 1, CGROUPS_MAX - 1, count_groups);
 }
 
 int64_t cgroup_new(struct cgroup *parent, struct inode *dir, struct cgroup **made)

@@ -20,6 +20,7 @@
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/time/clock.h"
 
@@ -45,6 +46,11 @@ struct epoll {
 static uint64_t searches;
 STATE_VARIABLE(bool, is_in_pass);
 STATE_VARIABLE(uint32_t, watched_count); /* without those made by earlier releases */
+
+static uint64_t watches_limit(void)
+{
+    return shortage_limit_for_user(sysctl_get(SYSCTL_EPOLL_WATCHES));
+}
 
 void epolls_begin_pass(void)
 {
@@ -190,8 +196,7 @@ static void drop(struct watched *watched)
         watched->next->link = watched->link;
     free(watched);
     STATE(watched_count) -= STATE(watched_count) > 0;
-    shortage_released(SHORTAGE_EPOLL_WATCHES, STATE(watched_count),
-                      sysctl_get(SYSCTL_EPOLL_WATCHES));
+    shortage_released(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), watches_limit());
 }
 
 static void epoll_close(struct file *file)
@@ -304,12 +309,30 @@ static struct watched *find(const struct epoll *epoll, const struct file *file, 
     return NULL;
 }
 
+static uint64_t weigh_watches(const struct file *file)
+{
+    struct epoll *epoll = file->state;
+    if (file->kind != &epoll_kind || epoll->looked == searches)
+        return 0;
+    epoll->looked = searches;
+    uint64_t count = 0;
+    for (const struct watched *watched = epoll->first; watched != NULL; watched = watched->next)
+        count++;
+    return count;
+}
+
+static uint64_t count_watches(uint32_t user)
+{
+    searches++;
+    return census_sum_files(user, weigh_watches);
+}
+
 static int64_t add(struct epoll *epoll, struct file *file, int number, struct watched **added)
 {
     if (file->kind == &epoll_kind && is_too_deep(epoll, file->state))
         return -ELOOP;
-    if (!shortage_admits(SHORTAGE_EPOLL_WATCHES, STATE(watched_count),
-                         sysctl_get(SYSCTL_EPOLL_WATCHES)))
+    if (!shortage_admits(SHORTAGE_EPOLL_WATCHES, STATE(watched_count), 1, watches_limit(),
+                         count_watches))
         return -ENOSPC;
     struct watched *watched = calloc(1, sizeof *watched);
     if (watched == NULL)
@@ -418,5 +441,5 @@ int64_t linux_epoll_wait(int number, uint64_t events, int count, int timeout_ms)
 
 struct table_use table_use_epoll_watches(void)
 {
-    return (struct table_use){STATE(watched_count), sysctl_get(SYSCTL_EPOLL_WATCHES)};
+    return (struct table_use){STATE(watched_count), watches_limit()};
 }

@@ -158,9 +158,12 @@ static void signal_owner(const struct listener *listener, const struct signal_in
     }
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if ((listener->kind == F_OWNER_PGRP ? process->pgid : process->id) == listener->id &&
-            may_signal(listener->user, &process->cred))
-            signal_send_info(process, NULL, info);
+        if ((listener->kind == F_OWNER_PGRP ? process->pgid : process->id) != listener->id ||
+            !may_signal(listener->user, &process->cred))
+            continue;
+        if (listener->kind == F_OWNER_PGRP)
+            signals_note_group(process, info->number);
+        signal_send_info(process, NULL, info);
     }
 }
 

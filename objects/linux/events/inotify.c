@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
 #include "objects/linux/events/calls.h"
 #include "objects/linux/events/limits.h"
 #include "objects/linux/files/file.h"
@@ -20,6 +21,7 @@
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/credentials.h"
 #include "objects/linux/process/shortage.h"
 
@@ -48,11 +50,23 @@ struct watcher {
     struct queued_event *overflow; /* preallocated; NULL: already queued */
     unsigned count;
     size_t bytes;
-    int last_free; /* the numbers after last_number are free up to it; 0: up to INT32_MAX */
-    uint64_t reserved[3];
+    int last_free;   /* the numbers after last_number are free up to it; 0: up to INT32_MAX */
+    uint64_t census; /* the last scan that has counted it */
+    uint64_t reserved[2];
 };
 
 static unsigned watcher_count, watch_count;
+STATE_VARIABLE(uint64_t, inotify_census);
+
+static uint64_t watchers_limit(void)
+{
+    return shortage_limit_for_user(sysctl_get(SYSCTL_INOTIFY_INSTANCES));
+}
+
+static uint64_t watches_limit(void)
+{
+    return shortage_limit_for_user(sysctl_get(SYSCTL_INOTIFY_WATCHES));
+}
 
 /* --- Telling ---------------------------------------------------------------------------------- */
 
@@ -111,7 +125,7 @@ static void remove_watch(struct watch *watch)
         watch->next_of_watcher->link_of_watcher = watch->link_of_watcher;
     report(watch->watcher, watch->number, IN_IGNORED, 0, NULL);
     watch_count--;
-    shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
+    shortage_released(SHORTAGE_INOTIFY_WATCHES, watch_count, watches_limit());
     free(watch);
 }
 
@@ -214,8 +228,7 @@ static void watcher_close(struct file *file)
     free(watcher->overflow);
     free(watcher);
     watcher_count--;
-    shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count,
-                      sysctl_get(SYSCTL_INOTIFY_INSTANCES));
+    shortage_released(SHORTAGE_INOTIFY_INSTANCES, watcher_count, watchers_limit());
 }
 
 static void watcher_describe(const struct file *file, struct text *text)
@@ -238,12 +251,49 @@ static const struct file_operations watcher_kind = {.name = "inotify",
 
 /* --- Calls ------------------------------------------------------------------------------------ */
 
+/* NULL: the file is no instance, or this scan has met it before. */
+static const struct watcher *visit(const struct file *file)
+{
+    struct watcher *watcher = file->state;
+    if (file->kind != &watcher_kind || watcher->census == STATE(inotify_census))
+        return NULL;
+    watcher->census = STATE(inotify_census);
+    return watcher;
+}
+
+static uint64_t weigh_watcher(const struct file *file)
+{
+    return visit(file) != NULL;
+}
+
+static uint64_t count_watchers(uint32_t user)
+{
+    STATE(inotify_census)++;
+    return census_sum_files(user, weigh_watcher);
+}
+
+static uint64_t weigh_watches(const struct file *file)
+{
+    const struct watcher *watcher = visit(file);
+    uint64_t count = 0;
+    for (const struct watch *at = watcher == NULL ? NULL : watcher->watches; at != NULL;
+         at = at->next_of_watcher)
+        count++;
+    return count;
+}
+
+static uint64_t count_watches(uint32_t user)
+{
+    STATE(inotify_census)++;
+    return census_sum_files(user, weigh_watches);
+}
+
 int64_t linux_inotify_init1(uint32_t flags)
 {
     if ((flags & ~(uint32_t)(O_NONBLOCK | O_CLOEXEC)) != 0)
         return -EINVAL;
-    if (!shortage_admits(SHORTAGE_INOTIFY_INSTANCES, watcher_count,
-                         sysctl_get(SYSCTL_INOTIFY_INSTANCES)))
+    if (!shortage_admits(SHORTAGE_INOTIFY_INSTANCES, watcher_count, 1, watchers_limit(),
+                         count_watchers))
         return -EMFILE;
     struct watcher *watcher = calloc(1, sizeof *watcher);
     struct queued_event *overflow = reported_new(-1, IN_Q_OVERFLOW, 0, NULL);
@@ -299,7 +349,7 @@ static int new_number(struct watcher *watcher)
 static int64_t add_watch(struct watcher *watcher, struct inode *inode, uint32_t mask)
 {
     bool has_room =
-        shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES));
+        shortage_admits(SHORTAGE_INOTIFY_WATCHES, watch_count, 1, watches_limit(), count_watches);
     struct watch *watch = has_room ? calloc(1, sizeof *watch) : NULL;
     if (watch == NULL)
         return -ENOSPC;
@@ -365,10 +415,10 @@ int64_t linux_inotify_rm_watch(int number, int watch_number)
 
 struct table_use table_use_inotify_instances(void)
 {
-    return (struct table_use){watcher_count, sysctl_get(SYSCTL_INOTIFY_INSTANCES)};
+    return (struct table_use){watcher_count, watchers_limit()};
 }
 
 struct table_use table_use_inotify_watches(void)
 {
-    return (struct table_use){watch_count, sysctl_get(SYSCTL_INOTIFY_WATCHES)};
+    return (struct table_use){watch_count, watches_limit()};
 }

@@ -18,6 +18,7 @@
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 
 #define AIO_RING_MAGIC 0xa10a10a1
@@ -112,6 +113,22 @@ static struct inode *ring_new(uint32_t results)
     return ring;
 }
 
+static uint64_t weigh_rings(const struct process *process)
+{
+    uint64_t results = 0;
+    const struct region *region = process->space == NULL ? NULL : space_region(process->space, 0);
+    for (; region != NULL; region = region->next) {
+        if (region->offset == 0 && aio_is_ring(region->inode))
+            results += (uint32_t)region->inode->item;
+    }
+    return results;
+}
+
+static uint64_t count_results(uint32_t user)
+{
+    return census_sum(user, weigh_rings);
+}
+
 int64_t linux_io_setup(uint32_t results, uint64_t user_at)
 {
     uint64_t context;
@@ -119,11 +136,8 @@ int64_t linux_io_setup(uint32_t results, uint64_t user_at)
         return -EFAULT;
     if (context != 0 || results == 0 || results > INT32_MAX)
         return -EINVAL;
-    /* A request that could never be met is no sign of a shortage. */
-    const uint64_t limit = sysctl_get(SYSCTL_AIO_MAX_NR);
-    uint64_t most = shortage_is_exempt() ? limit : shortage_share(limit);
-    if (results > most || results > AIO_RESULTS_MAX ||
-        !shortage_admits(SHORTAGE_AIO, (uint64_t)results_wanted + results - 1, limit))
+    if (results > AIO_RESULTS_MAX || !shortage_admits(SHORTAGE_AIO, results_wanted, results,
+                                                      sysctl_get(SYSCTL_AIO_MAX_NR), count_results))
         return -EAGAIN;
     const struct region what = {.inode = ring_new(results),
                                 .shared = true,

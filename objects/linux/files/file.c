@@ -31,7 +31,9 @@
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/paging/prefault.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/load.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/process/throttle.h"
 
 /* --- Numbers ---------------------------------------------------------------------------------- */
@@ -68,6 +70,8 @@ void file_release(struct file *file)
     }
     mount_release(file->mount);
     load_counters()->open_files -= load_counters()->open_files > 0;
+    shortage_released(SHORTAGE_OPEN_FILES, load_counters()->open_files,
+                      sysctl_get(SYSCTL_FILE_MAX));
     free(file);
 }
 
@@ -103,13 +107,29 @@ int64_t file_location(struct file *file, struct path *location)
     return location->inode == NULL ? -ENOMEM : 0;
 }
 
+static uint64_t weigh_file(const struct file *file)
+{
+    return CENSUS_WHOLE / file->references;
+}
+
+static uint64_t count_files(uint32_t user)
+{
+    return census_sum_files(user, weigh_file) / CENSUS_WHOLE;
+}
+
+/* The new file is counted already. As on Linux, CAP_SYS_ADMIN may exceed fs.file-max. */
+static bool admits_new_file(void)
+{
+    return credentials_capable(credentials_current(), CAP_SYS_ADMIN) ||
+           shortage_admits(SHORTAGE_OPEN_FILES, load_counters()->open_files - 1, 1,
+                           sysctl_get(SYSCTL_FILE_MAX), count_files);
+}
+
 int64_t file_install_fd(struct file *file, int least, bool cloexec)
 {
     if (file == NULL)
         return -ENOMEM;
-    const bool is_refused = file->references == 1 &&
-                            load_counters()->open_files > sysctl_get(SYSCTL_FILE_MAX) &&
-                            !credentials_capable(credentials_current(), CAP_SYS_ADMIN);
+    const bool is_refused = file->references == 1 && !admits_new_file();
     int64_t number = is_refused ? -ENFILE : number_give(process_current(), file, least, cloexec);
     if (number < 0)
         file_release(file);

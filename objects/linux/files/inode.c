@@ -196,6 +196,12 @@ void inode_drop_pages(struct inode *inode, uint64_t first, uint64_t end)
     drop_pages(inode, first, end);
 }
 
+bool inode_is_memory(const struct inode *inode)
+{
+    return inode->volume == NULL && inode->nlink == 0 && inode->unlinked_dentry == NULL &&
+           inode->writers == 0;
+}
+
 uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
 {
     if (inode->pages.has_stale_tail && number >= inode->size / PAGE_BYTES &&
@@ -205,6 +211,8 @@ uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
         return 0;
     if (!make || volume_lacks_pages(inode->volume))
         return pages_find(&inode->pages, number);
+    if (inode->pages.is_memory != inode_is_memory(inode))
+        inode->pages.is_memory = inode_is_memory(inode);
     uint64_t before = inode->pages.count, frame = memcg_take_page(inode, number);
     if (inode->volume != NULL && inode->pages.count != before)
         inode->volume->pages++;
@@ -215,7 +223,9 @@ uint64_t inode_page(struct inode *inode, uint64_t number, bool make)
 
 bool inode_lacks_room(const struct inode *inode, uint64_t number)
 {
-    return volume_lacks_pages(inode->volume) && pages_find(&inode->pages, number) == 0;
+    const bool is_full =
+        frames_are_promised() && !inode_is_memory(inode) && frames_available_to_caller(true) == 0;
+    return (is_full || volume_lacks_pages(inode->volume)) && pages_find(&inode->pages, number) == 0;
 }
 
 /* --- Texts of links --------------------------------------------------------------------------- */

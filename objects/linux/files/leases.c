@@ -54,6 +54,15 @@ static bool is_busy(const struct file *file, int type)
     return inode->open_count > (inode->locks != NULL ? 2u : 1u); /* locks.c holds it, too */
 }
 
+/* Without CAP_LEASE, only a file's owner can have a lease on it. */
+static uint64_t count_leases(uint32_t user)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < STATE(lease_count); i++)
+        count += STATE(leases)[i].file->inode->uid == user;
+    return count;
+}
+
 int64_t lease_set(struct file *file, int number, int type)
 {
     const struct credentials *cred = credentials_current();
@@ -70,8 +79,10 @@ int64_t lease_set(struct file *file, int number, int type)
         return -EINVAL;
     if (is_busy(file, type))
         return -EAGAIN;
-    const uint64_t most = shortage_is_exempt() ? LEASES_MAX : shortage_share(LEASES_MAX);
-    if ((lease == NULL && STATE(lease_count) >= most) || !listener_begin_lease(file, number))
+    if (lease == NULL &&
+        !shortage_admits(SHORTAGE_LEASES, STATE(lease_count), 1, LEASES_MAX, count_leases))
+        return -ENOLCK;
+    if (!listener_begin_lease(file, number))
         return -ENOLCK;
     if (lease == NULL)
         lease = &STATE(leases)[STATE(lease_count)++];

@@ -15,7 +15,7 @@
 #define ATTRIBUTE_BYTES_MAX 65536u   /* Linux's XATTR_SIZE_MAX */
 #define ATTRIBUTES_BYTES_MAX 131072u /* all xattrs of a file, including names */
 #define LEASES_MAX 256               /* in total: each open and close searches them */
-#define LOCKS_MAX 65536              /* in total: enough for a server with many clients */
+#define LOCKS_MAX 131072             /* in total: enough for a server with many clients */
 #define CIRCLE_MAX 10                /* depth of deadlock detection, as on Linux */
 
 /* FICLONE copies a page that already has this many clones, so no count overflows. */

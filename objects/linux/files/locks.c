@@ -17,6 +17,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 
 #define END INT64_MAX
@@ -24,7 +25,7 @@
 struct lock {
     struct lock *next;
     const void *owner; /* a process, or a file */
-    int process;       /* negative: it is the file's; of flock, the complement of who took it */
+    int process;       /* if it is the file's, the complement of who took it; -1: not known */
     bool whole;        /* flock's, which know nothing of the others */
     bool writes;
     int64_t first, end;
@@ -70,10 +71,16 @@ static void note_change(struct inode *inode)
     task_event(&inode->locks);
 }
 
+/* As programs see it: a file's record lock has none. */
+static int process_shown(const struct lock *lock)
+{
+    return lock->whole ? ~lock->process : lock->process < 0 ? -1 : lock->process;
+}
+
 static void add_line(struct text *text, uint64_t line, const struct inode *inode,
                      const struct lock *lock, const struct pid_namespace *pids)
 {
-    const int pid = pid_in(pids, lock->whole ? ~lock->process : lock->process);
+    const int pid = pid_in(pids, process_shown(lock));
     if (pid == 0 && pids != NULL)
         return;
     const char *kind = lock->whole ? "FLOCK " : lock->process < 0 ? "OFDLCK" : "POSIX ";
@@ -119,17 +126,46 @@ static const struct lock *find_other(const struct inode *inode, const struct loc
     return lock;
 }
 
+/* A lock whose taker is gone counts for the file's owner. */
+static uint64_t count_locks_on(const struct inode *inode, uint32_t user)
+{
+    uint64_t count = 0;
+    int taker = 0;
+    uint32_t holder = inode->uid;
+    for (const struct lock *lock = inode->locks; lock != NULL; lock = lock->next) {
+        if (lock->process != taker) {
+            taker = lock->process;
+            const struct process *process = process_of(taker < 0 ? ~taker : taker);
+            holder = process == NULL ? inode->uid : census_user(process);
+        }
+        count += holder == user;
+    }
+    return count;
+}
+
+static uint64_t count_locks(uint32_t user)
+{
+    uint64_t count = 0;
+    for (unsigned i = 0; i < BUCKETS; i++) {
+        for (const struct locked_inode *at = STATE(locked_inodes)[i]; at != NULL; at = at->next)
+            count += count_locks_on(at->inode, user);
+    }
+    return count;
+}
+
 static struct lock *lock_new(void)
 {
-    struct lock *lock =
-        shortage_admits(SHORTAGE_LOCKS, lock_count, LOCKS_MAX) ? malloc(sizeof *lock) : NULL;
+    const bool has_room = shortage_admits(SHORTAGE_LOCKS, lock_count, 1, LOCKS_MAX, count_locks);
+    struct lock *lock = has_room ? malloc(sizeof *lock) : NULL;
     lock_count += lock != NULL;
     return lock;
 }
 
 static void lock_free(struct lock *lock)
 {
-    lock_count -= lock != NULL;
+    if (lock == NULL)
+        return;
+    lock_count--;
     free(lock);
     shortage_released(SHORTAGE_LOCKS, lock_count, LOCKS_MAX);
 }
@@ -301,7 +337,7 @@ static void report_lock(const struct lock *lock, struct flock *reported)
     reported->l_whence = SEEK_SET;
     reported->l_start = lock->first;
     reported->l_len = lock->end == END ? 0 : lock->end - lock->first;
-    reported->l_pid = pid_of(lock->process);
+    reported->l_pid = pid_of(process_shown(lock));
 }
 
 int64_t locks_control(struct file *file, int command, uint64_t at)
@@ -318,7 +354,7 @@ int64_t locks_control(struct file *file, int command, uint64_t at)
     if ((by_file && given.l_pid != 0) || (asks && given.l_type == F_UNLCK))
         return -EINVAL;
     struct lock wanted = {.owner = by_file ? (const void *)file : process_current(),
-                          .process = by_file ? -1 : process_current()->id,
+                          .process = by_file ? ~process_current()->id : process_current()->id,
                           .writes = given.l_type == F_WRLCK};
     int64_t error = range_of(file, &given, &wanted);
     if (error != 0)

@@ -15,6 +15,7 @@
 #include "objects/linux/files/leases.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/process/credentials.h"
@@ -174,6 +175,19 @@ static int64_t open_unnamed(const struct path_lookup *lookup, uint32_t flags, ui
     return open_new((struct path){lookup->mount, inode}, flags);
 }
 
+/* fs.protected_regular and fs.protected_fifos: O_CREAT does not open a file that another user has
+ * put into a shared sticky directory. That holds for root, too. */
+static bool is_planted(const struct inode *inode, const struct inode *dir)
+{
+    if (dir == NULL || (dir->mode & S_ISVTX) == 0 || inode->uid == dir->uid ||
+        inode->uid == credentials_current()->uids[FILE_SYSTEM])
+        return false;
+    const uint64_t level = S_ISREG(inode->mode)    ? sysctl_get(SYSCTL_PROTECTED_REGULAR)
+                           : S_ISFIFO(inode->mode) ? sysctl_get(SYSCTL_PROTECTED_FIFOS)
+                                                   : 0;
+    return level != 0 && (dir->mode & (level == 1 ? S_IWOTH : S_IWOTH | S_IWGRP)) != 0;
+}
+
 static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, uint32_t bounds)
 {
     struct path_lookup lookup;
@@ -197,6 +211,8 @@ static int64_t try_open(int from, uint64_t path, uint32_t flags, uint32_t mode, 
         is_new = error == 0;
     } else if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL)) {
         error = -EEXIST;
+    } else if ((flags & O_CREAT) != 0 && is_planted(inode, lookup.dir)) {
+        error = -EACCES;
     } else if (is_path) {
         error = (flags & O_DIRECTORY) != 0 && !S_ISDIR(inode->mode) ? -ENOTDIR : 0;
     } else {

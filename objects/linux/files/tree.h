@@ -193,7 +193,9 @@ bool inode_clear_tail(struct inode *inode);
 /* Returns a page's frame, which all mappings share. It may be written only with `make`, which fills
  * a hole and copies a cloned page. 0: a hole, or no space. */
 uint64_t inode_page(struct inode *inode, uint64_t number, bool make);
-/* That page is a hole, and its volume has no room for it. */
+/* It is anonymous shared memory, as of mmap(2), shmget(2) or memfd_create(2), and on no disk. */
+bool inode_is_memory(const struct inode *inode);
+/* That page is a hole, and its volume or the disk has no room for it. */
 bool inode_lacks_room(const struct inode *inode, uint64_t number);
 
 /* Punches a hole over pages [first, end), in mappings too. */

@@ -11,14 +11,17 @@
 
 static size_t ipc_messages_bytes;
 
+static uint64_t count_bytes(uint32_t user)
+{
+    return msg_queues_count_bytes(user) + mqueues_count_bytes(user);
+}
+
 int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_message **message)
 {
     size_t all = sizeof **message + bytes;
-    if (!shortage_admits(SHORTAGE_MESSAGES, ipc_messages_bytes + all - 1, MESSAGES_ALL_BYTES_MAX)) {
-        /* One huge message is no shortage. */
-        shortage_released(SHORTAGE_MESSAGES, ipc_messages_bytes, MESSAGES_ALL_BYTES_MAX);
+    if (!shortage_admits(SHORTAGE_MESSAGES, ipc_messages_bytes, all, MESSAGES_ALL_BYTES_MAX,
+                         count_bytes))
         return -ENOMEM;
-    }
     struct ipc_message *made = malloc(all);
     if (made == NULL)
         return -ENOMEM;

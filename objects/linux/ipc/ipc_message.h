@@ -18,6 +18,16 @@ struct ipc_messages {
     uint64_t count, bytes;
 };
 
+/* What the list takes of MESSAGES_ALL_BYTES_MAX. */
+static inline uint64_t ipc_messages_cost(const struct ipc_messages *messages)
+{
+    return messages->bytes + messages->count * sizeof(struct ipc_message);
+}
+
+/* That cost, of the System V queues (msg.c) and the POSIX queues (mqueue.c) of a user. */
+uint64_t msg_queues_count_bytes(uint32_t user);
+uint64_t mqueues_count_bytes(uint32_t user);
+
 /* Copy a message from user memory; the caller owns it. 0, -EFAULT or -ENOMEM. */
 int64_t ipc_message_new(uint64_t from, size_t bytes, int64_t mark, struct ipc_message **message);
 void ipc_message_free(struct ipc_message *message);

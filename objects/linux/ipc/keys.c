@@ -103,6 +103,18 @@ uint32_t ipc_ids_count(const struct ipc_ids *table)
     return count;
 }
 
+uint64_t ipc_ids_sum(const struct ipc_ids *table, uint32_t user,
+                     uint64_t (*weigh)(const void *object))
+{
+    uint64_t sum = 0;
+    for (uint32_t place = 0; place < table->end; place++) {
+        const struct kern_ipc_perm *perm = table->places[place];
+        if (perm != NULL && perm->cuid == user)
+            sum += weigh == NULL ? 1 : weigh(perm);
+    }
+    return sum;
+}
+
 void *ipc_ids_take_next(const struct ipc_ids *table, uint32_t namespace, uint64_t *place)
 {
     struct kern_ipc_perm *perm = next_in(table, namespace, place);

@@ -39,6 +39,9 @@ void *ipc_ids_at(const struct ipc_ids *table, int place);
 /* Iterate: returns the first object at or after *place, and advances that. NULL at the end. */
 void *ipc_ids_next(const struct ipc_ids *table, uint64_t *place);
 uint32_t ipc_ids_count(const struct ipc_ids *table);
+/* The sum of `weigh` (NULL: 1) over the objects that `user` has created, in all namespaces. */
+uint64_t ipc_ids_sum(const struct ipc_ids *table, uint32_t user,
+                     uint64_t (*weigh)(const void *object));
 /* As ipc_ids_next, but detaches the object from `namespace`. The caller removes it. */
 void *ipc_ids_take_next(const struct ipc_ids *table, uint32_t namespace, uint64_t *place);
 /* What IPC_INFO returns. */

@@ -8,17 +8,17 @@
 #define IPC_IDS_PART_LINES 64                       /* lines of /proc/sysvipc generated at a time */
 
 #define SEMAPHORES_MAX 32000         /* SEMMSL, as on Linux */
-#define SEMAPHORES_ALL_MAX 262144    /* 4 MiB; PostgreSQL takes one for each client */
+#define SEMAPHORES_ALL_MAX 524288    /* 8 MiB; PostgreSQL takes one for each client */
 #define SEMAPHORE_OPERATIONS_MAX 500 /* SEMOPM, as on Linux */
 #define SEMAPHORE_VALUE_MAX 32767    /* SEMVMX, as on Linux */
 /* All SEM_UNDO records. Every exit scans them, so each is charged UNDO_RECORD_BYTES extra. */
-#define UNDO_ALL_BYTES_MAX (8u << 20)
+#define UNDO_ALL_BYTES_MAX (16u << 20)
 #define UNDO_RECORD_BYTES 128
 
 #define MESSAGE_BYTES_MAX 8192              /* System V and POSIX default, as on Linux */
 #define MESSAGES_BYTES_USUAL 16384          /* MSGMNB; root may raise it */
-#define MESSAGES_ALL_BYTES_MAX (8u << 20)   /* in all queues: 512 full ones */
-#define QUEUES_MAX 256                      /* POSIX queues, as on Linux; root may have more */
+#define MESSAGES_ALL_BYTES_MAX (16u << 20)  /* in all queues: 1,024 full ones */
+#define QUEUES_MAX 256                      /* a user's POSIX queues; root may have more */
 #define QUEUE_MESSAGES_USUAL 10             /* Linux's default, and the unprivileged limit */
 #define QUEUE_MESSAGES_MAX 65536            /* for root, as on Linux */
 #define QUEUE_MESSAGE_BYTES_MAX (16u << 20) /* for root, as on Linux */

@@ -22,6 +22,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/time/clock.h"
 
@@ -42,6 +43,11 @@ struct mqueue {
     uint32_t noticed_program; /* `exec_id` of that process when it asked; 0: not known */
     uint64_t reserved[1];
 };
+
+static uint64_t queues_limit(void)
+{
+    return shortage_limit_for_user(sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX));
+}
 
 /* --- As a file -------------------------------------------------------------------------------- */
 
@@ -87,8 +93,7 @@ static void queue_end(struct inode *inode)
     struct mqueue *queue = inode->bound;
     ipc_messages_clear(&queue->ipc_messages);
     free(queue);
-    shortage_released(SHORTAGE_POSIX_QUEUES, inode->volume->inodes,
-                      sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX));
+    shortage_released(SHORTAGE_POSIX_QUEUES, inode->volume->inodes, queues_limit());
 }
 
 KEPT(180)
@@ -99,6 +104,46 @@ static const struct file_operations queue_kind = {.seeks = true,
                                                   .poll = queue_ready,
                                                   .flush = queue_leave,
                                                   .evict = queue_end};
+
+/* --- What a user holds ------------------------------------------------------------------------ */
+
+static uint64_t weight_of(const struct inode *inode, bool in_bytes)
+{
+    if (inode->device != &queue_kind)
+        return 0;
+    return in_bytes ? ipc_messages_cost(&((const struct mqueue *)inode->bound)->ipc_messages) : 1;
+}
+
+/* In the caller's namespace. */
+static uint64_t sum_named(uint32_t user, bool in_bytes)
+{
+    uint64_t sum = 0;
+    for (const struct dentry *at = ipc_namespace_queues()->root->first; at != NULL; at = at->next)
+        sum += at->inode->uid == user ? weight_of(at->inode, in_bytes) : 0;
+    return sum;
+}
+
+static uint64_t weigh_unlinked(const struct file *file)
+{
+    if (file->kind != &queue_kind || file->inode->nlink > 0)
+        return 0;
+    return CENSUS_WHOLE / file->references / file->inode->open_count;
+}
+
+static uint64_t weigh_unlinked_bytes(const struct file *file)
+{
+    return file->kind == &queue_kind ? weigh_unlinked(file) * weight_of(file->inode, true) : 0;
+}
+
+static uint64_t count_queues(uint32_t user)
+{
+    return sum_named(user, false) + census_sum_files(user, weigh_unlinked) / CENSUS_WHOLE;
+}
+
+uint64_t mqueues_count_bytes(uint32_t user)
+{
+    return sum_named(user, true) + census_sum_files(user, weigh_unlinked_bytes) / CENSUS_WHOLE;
+}
 
 /* --- Names ------------------------------------------------------------------------------------ */
 
@@ -122,10 +167,10 @@ static int64_t look_for(uint64_t name, struct path_lookup *lookup)
 static int64_t check_sizes(const struct mq_attr *sizes)
 {
     bool is_free = credentials_capable(credentials_current(), CAP_SYS_RESOURCE);
-    if (!is_free && ipc_namespace_queues()->inodes > sysctl_get(SYSCTL_MQUEUE_QUEUES_MAX)) {
-        shortage_set(SHORTAGE_POSIX_QUEUES, true);
+    const uint64_t queues = ipc_namespace_queues()->inodes - 1; /* without the directory */
+    if (!is_free &&
+        !shortage_admits(SHORTAGE_POSIX_QUEUES, queues, 1, queues_limit(), count_queues))
         return -ENOSPC;
-    }
     if (sizes->mq_maxmsg <= 0 || sizes->mq_msgsize <= 0 ||
         sizes->mq_maxmsg >
             (is_free ? QUEUE_MESSAGES_MAX : (int64_t)sysctl_get(SYSCTL_MQUEUE_MSG_MAX)) ||

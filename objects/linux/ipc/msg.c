@@ -26,13 +26,29 @@ struct msg_queue {
 
 static struct ipc_ids msg_queues;
 
+static uint64_t count_queues(uint32_t user)
+{
+    return ipc_ids_sum(&msg_queues, user, NULL);
+}
+
+static uint64_t weigh_messages(const void *queue)
+{
+    return ipc_messages_cost(&((const struct msg_queue *)queue)->ipc_messages);
+}
+
+uint64_t msg_queues_count_bytes(uint32_t user)
+{
+    return ipc_ids_sum(&msg_queues, user, weigh_messages);
+}
+
 int64_t linux_msgget(int32_t key, int flags)
 {
     struct kern_ipc_perm *found;
     int64_t error = ipc_ids_find(&msg_queues, key, flags, &found);
     if (error != 0 || found != NULL)
         return error != 0 ? error : found->number;
-    if (!shortage_admits(SHORTAGE_MESSAGE_QUEUES, msg_queues.count, sysctl_get(SYSCTL_MSGMNI)))
+    if (!shortage_admits(SHORTAGE_MESSAGE_QUEUES, msg_queues.count, 1, sysctl_get(SYSCTL_MSGMNI),
+                         count_queues))
         return -ENOSPC;
     struct msg_queue *queue = calloc(1, sizeof *queue);
     if (queue == NULL)

@@ -13,6 +13,7 @@
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/time/clock.h"
 
@@ -43,9 +44,10 @@ static unsigned semaphore_count;
 STATE_VARIABLE(uint64_t, undo_bytes); /* without the records of an earlier release */
 
 /* Sets, semaphores and undo records have three limits, but are one shortage. */
-static bool admits(uint64_t used, uint64_t more, uint64_t limit)
+static bool admits(enum shortage table, uint64_t used, uint64_t more, uint64_t limit,
+                   uint64_t (*count)(uint32_t user))
 {
-    if (used + more <= (shortage_is_exempt() ? limit : shortage_share(limit)))
+    if (shortage_admits(table, used, more, limit, count))
         return true;
     shortage_set(SHORTAGE_SEMAPHORES, true);
     return false;
@@ -65,6 +67,21 @@ static struct set *set_of(int number)
     return ipc_ids_lookup(&sets, number);
 }
 
+static uint64_t count_sets(uint32_t user)
+{
+    return ipc_ids_sum(&sets, user, NULL);
+}
+
+static uint64_t weigh_set(const void *set)
+{
+    return ((const struct set *)set)->count;
+}
+
+static uint64_t count_semaphores(uint32_t user)
+{
+    return ipc_ids_sum(&sets, user, weigh_set);
+}
+
 int64_t linux_semget(int32_t key, int count, int flags)
 {
     struct kern_ipc_perm *found;
@@ -77,10 +94,11 @@ int64_t linux_semget(int32_t key, int count, int flags)
         return (unsigned)count > ((struct set *)found)->count ? -EINVAL : found->number;
     if (count == 0)
         return -EINVAL;
-    if (!admits(sets.count, 1, sysctl_get(SYSCTL_SEMMNI)) ||
+    if (!admits(SHORTAGE_SEMAPHORE_SETS, sets.count, 1, sysctl_get(SYSCTL_SEMMNI), count_sets) ||
         semaphore_count + (unsigned)count > sysctl_get(SYSCTL_SEMMNS))
         return -ENOSPC;
-    if (!admits(semaphore_count, (unsigned)count, SEMAPHORES_ALL_MAX))
+    if (!admits(SHORTAGE_SEMAPHORE_VALUES, semaphore_count, (unsigned)count, SEMAPHORES_ALL_MAX,
+                count_semaphores))
         return -ENOMEM;
     struct set *set = calloc(1, sizeof *set + (size_t)count * sizeof *set->semaphores);
     if (set == NULL)
@@ -112,11 +130,24 @@ static void free_undoing(const struct set *set, struct sem_undo *sem_undo)
     note_release();
 }
 
+static uint64_t count_undo_bytes(uint32_t user)
+{
+    uint64_t bytes = 0;
+    for (uint32_t place = 0; place < sets.end; place++) {
+        const struct set *set = (const struct set *)sets.places[place];
+        for (const struct sem_undo *at = set == NULL ? NULL : set->undo_list; at != NULL;
+             at = at->next)
+            bytes += census_user(process_of(at->process)) == user ? undo_cost(set) : 0;
+    }
+    return bytes;
+}
+
 /* NULL: there is no memory. */
 static struct sem_undo *own_undoing(struct set *set)
 {
     struct sem_undo **link = find_undoing(set, process_current()->id);
-    if (*link != NULL || !admits(STATE(undo_bytes), undo_cost(set), UNDO_ALL_BYTES_MAX))
+    if (*link != NULL || !admits(SHORTAGE_SEMAPHORE_UNDO, STATE(undo_bytes), undo_cost(set),
+                                 UNDO_ALL_BYTES_MAX, count_undo_bytes))
         return *link;
     *link = calloc(1, sizeof **link + set->count * sizeof(int16_t));
     if (*link != NULL) {

@@ -81,6 +81,11 @@ static bool fits_shmall(uint64_t pages)
     return pages <= sysctl_get(SYSCTL_SHMALL);
 }
 
+static uint64_t count_segments(uint32_t user)
+{
+    return ipc_ids_sum(&segments, user, NULL);
+}
+
 int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
 {
     struct kern_ipc_perm *found;
@@ -89,7 +94,8 @@ int64_t linux_shmget(int32_t key, uint64_t bytes, int flags)
         return error;
     if (found != NULL)
         return bytes > ((struct segment *)found)->bytes ? -EINVAL : found->number;
-    if (!shortage_admits(SHORTAGE_SHARED_MEMORY, segments.count, sysctl_get(SYSCTL_SHMMNI)))
+    if (!shortage_admits(SHORTAGE_SHARED_MEMORY, segments.count, 1, sysctl_get(SYSCTL_SHMMNI),
+                         count_segments))
         return -ENOSPC;
     if (bytes == 0 || bytes > INT64_MAX - PAGE_BYTES || bytes > sysctl_get(SYSCTL_SHMMAX))
         return -EINVAL;

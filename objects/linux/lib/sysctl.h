@@ -53,6 +53,9 @@ enum sysctl {
     SYSCTL_SCHED_RT_RUNTIME_US,
     SYSCTL_SCHED_RR_TIMESLICE_MS,
     SYSCTL_SCHED_LEND_ALWAYS, /* for tests: a hand-off to another core at every entry */
+    SYSCTL_PROTECTED_FIFOS,
+    SYSCTL_PROTECTED_REGULAR,
+    SYSCTL_RANDOMIZE_VA_SPACE,
 };
 
 #define SYSCTLS_MAX 64

@@ -11,6 +11,36 @@
 
 STATE_VARIABLE(unsigned, threads_left_polled);
 
+uint32_t census_user(const struct process *process)
+{
+    if (process == NULL)
+        return SHORTAGE_ROOT;
+    const uint32_t user = process->cred.uids[EFFECTIVE];
+    const bool is_confined =
+        process->pid_namespace != NULL && !credentials_capable(&process->cred, CAP_SYS_ADMIN);
+    return user != 0 || is_confined ? user : SHORTAGE_ROOT;
+}
+
+uint64_t census_sum(uint32_t user, uint64_t (*weigh)(const struct process *process))
+{
+    uint64_t sum = 0;
+    for (const struct process *process = NULL; (process = processes_next(process)) != NULL;)
+        sum += census_user(process) == user ? weigh(process) : 0;
+    return sum;
+}
+
+uint64_t census_sum_files(uint32_t user, uint64_t (*weigh)(const struct file *file))
+{
+    uint64_t sum = 0;
+    for (const struct process *process = NULL; (process = processes_next(process)) != NULL;) {
+        if (census_user(process) != user)
+            continue;
+        for (int fd = number_next(process, 0); fd >= 0; fd = number_next(process, fd + 1))
+            sum += weigh(number_file(process, fd));
+    }
+    return sum;
+}
+
 unsigned census_processes(void)
 {
     unsigned count = 0;
@@ -28,13 +58,11 @@ unsigned census_tasks(void)
     return count;
 }
 
-/* It depends on how many stacks the world has. */
-static unsigned tasks_limit(unsigned used)
+/* How many tasks the world has stacks for now. */
+static unsigned stacks_limit(unsigned used)
 {
-    unsigned left = threads_left(THREAD_PROGRAM);
-    unsigned limit = used + (left > PLACES_KEPT ? left - PLACES_KEPT : 0);
-    return limit < sysctl_get(SYSCTL_THREADS_MAX) ? limit
-                                                  : (unsigned)sysctl_get(SYSCTL_THREADS_MAX);
+    const unsigned left = threads_left(THREAD_PROGRAM);
+    return used + (left > PLACES_KEPT ? left - PLACES_KEPT : 0);
 }
 
 static bool is_within_rlimit(void)
@@ -59,19 +87,44 @@ static void add_stacks(unsigned spare)
     budget_add_stacks(PLACES_KEPT + spare);
 }
 
+static uint64_t weigh_process(const struct process *process)
+{
+    (void)process;
+    return 1;
+}
+
+static uint64_t count_processes(uint32_t user)
+{
+    return census_sum(user, weigh_process);
+}
+
+static uint64_t weigh_tasks(const struct process *process)
+{
+    return process->tasks;
+}
+
+static uint64_t count_tasks(uint32_t user)
+{
+    return census_sum(user, weigh_tasks);
+}
+
 static bool admit_task(void)
 {
-    unsigned used = census_tasks();
+    const unsigned used = census_tasks();
     add_stacks(shortage_is_exempt() ? 1 : used / 7 + 2);
-    return shortage_admits(SHORTAGE_THREADS, used, tasks_limit(used));
+    if (used < (shortage_is_exempt() ? stacks_limit(used) : shortage_share(stacks_limit(used))))
+        return shortage_admits(SHORTAGE_THREADS, used, 1, sysctl_get(SYSCTL_THREADS_MAX),
+                               count_tasks);
+    shortage_set(SHORTAGE_THREADS, true);
+    return false;
 }
 
 bool census_admit(bool is_thread)
 {
     if (!is_within_rlimit())
         return false;
-    if (!is_thread &&
-        !shortage_admits(SHORTAGE_PROCESSES, census_processes(), PROCESSES_OF_PROGRAMS))
+    if (!is_thread && !shortage_admits(SHORTAGE_PROCESSES, census_processes(), 1,
+                                       PROCESSES_OF_PROGRAMS, count_processes))
         return false;
     return admit_task();
 }
@@ -97,5 +150,7 @@ void census_poll(void)
         return;
     unsigned used = census_tasks();
     add_stacks(used / 5 + 2); /* perhaps only memory was missing */
-    shortage_released(SHORTAGE_THREADS, used, tasks_limit(used));
+    const unsigned limit = stacks_limit(used);
+    if (used + limit / SHORTAGE_RELIEF_SHARE < shortage_share(limit))
+        shortage_released(SHORTAGE_THREADS, used, sysctl_get(SYSCTL_THREADS_MAX));
 }

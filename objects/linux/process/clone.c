@@ -65,6 +65,8 @@ static struct process *make_process(struct process *from, const struct clone_req
     process->is_vfork_child = (flags & CLONE_VFORK) != 0;
     process->shares_space = shares;
     from->shares_space = from->shares_space || shares;
+    /* Others run while a large space is copied. SIGCONT may have cancelled a stop since. */
+    process->pending.bits = task_current()->record.group_signals & from->pending.bits;
     process->exit_signal = request->exit_signal;
     if ((flags & CLONE_PARENT) != 0) {
         process->parent = from->parent;

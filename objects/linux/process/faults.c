@@ -6,6 +6,7 @@
 #include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
+#include "objects/core/state.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/kmsg.h"
 #include "objects/linux/memory/program_memory.h"
@@ -173,6 +174,23 @@ static void log_end(const struct process *process, int number, const struct regi
                    task->id, fault->vector, registers->rip, registers->rsp, fault->error);
 }
 
+STATE_VARIABLE(int, advised_process);
+
+/* Once for a process, which may handle SIGILL. AVX, FMA and BMI begin with a VEX prefix. */
+static void advise_on_avx(const struct registers *registers)
+{
+    const struct task *task = task_current();
+    uint8_t opcode;
+    if (entry_xsave != 0 || STATE(advised_process) == task->process->id ||
+        !program_take(&opcode, registers->rip, sizeof opcode) || (opcode != 0xc4 && opcode != 0xc5))
+        return;
+    STATE(advised_process) = task->process->id;
+    kmsg_print(KERN_WARNING,
+               "%s[%d] needs AVX or AVX2; run `eidolon resize DIR --cpu x86-64-v3`, then `eidolon "
+               "world reboot DIR --cold`",
+               task->name, task->id);
+}
+
 /* Whether the instruction is to be repeated, because a page was not resident or writers are
  * throttled. The task has waited then. A page fault that needs a lost page becomes ABI_FAULT_LOST. */
 static bool await_page(struct registers *registers, struct abi_fault *fault)
@@ -203,12 +221,15 @@ static void raise_signal(struct registers *registers, const struct abi_fault *fa
     const struct signal_info info = fault_info(fault, registers);
     bool is_handled = process->actions[info.number].handler > HANDLER_IGNORE &&
                       (task->blocked & SIGNAL_BIT(info.number)) == 0;
-    if (is_handled || task->is_traced) {
-        signal_force(&info);
-    } else {
+    const bool ends = !is_handled && !task->is_traced;
+    if (ends)
         log_end(process, info.number, registers, fault);
+    if (info.number == SIGILL)
+        advise_on_avx(registers);
+    if (ends)
         core_end_process(&info);
-    }
+    else
+        signal_force(&info);
 }
 
 void entry_raise_step(struct registers *registers)

@@ -25,8 +25,10 @@ void group_signal(int group, int session, int number)
     const struct signal_info info = {.number = number, .code = SI_KERNEL};
     for (struct process *member = processes_next(NULL); member != NULL;
          member = processes_next(member)) {
-        if (member->pgid == group && member->sid == session)
-            (void)signal_send_info(member, NULL, &info);
+        if (member->pgid != group || member->sid != session)
+            continue;
+        signals_note_group(member, number);
+        (void)signal_send_info(member, NULL, &info);
     }
 }
 

@@ -18,16 +18,16 @@
 #define FILES_DEFAULT 4096      /* soft RLIMIT_NOFILE: some programs close all below it */
 #define FILES_MAX 1048576       /* the hard one, as on Linux; such a table takes 16 MiB */
 #define SIGNALS_QUEUED_MAX 4096 /* pending per process or task: 150 bytes each */
-/* Pending real-time signals in the whole world: 5 MB. Each process or task is guaranteed a few,
+/* Pending real-time signals in the whole world: 10 MB. Each process or task is guaranteed a few,
  * because the C library's threads depend on them. */
-#define SIGNALS_ALL_MAX 32768
+#define SIGNALS_ALL_MAX 65536
 #define SIGNALS_SURE 8
 #define SIGNALS_A_TURN 32          /* delivered between yields: each searches the queue */
 #define COPY_PAGES_A_TURN 256      /* another process's pages copied between yields */
 #define GROUPS_MAX 32              /* supplementary groups stored inline: fork copies them */
 #define GROUP_LIST_MAX 1024        /* all supplementary groups; a Unix socket copies its peer's */
 #define ROBUST_LOCKS_MAX 2048      /* Linux's ROBUST_LIST_LIMIT */
-#define SHARES_MAX 64              /* users whose CPU time is tracked at once */
+#define SHARES_MAX 64              /* users, and their nice levels, tracked at once */
 #define TURN_NS 10000000ull        /* time slice while other tasks are runnable */
 #define TURN_ALONE_NS 100000000ull /* time slice of a task that runs alone */
 /* After ordinary tasks compute for half of the kernel's epoch limit, close the epoch in a gap of
@@ -36,6 +36,15 @@
 #define TURN_PAUSE_NS 8000000ull
 #define TURN_FIRST_NS 1000000ull /* time slice among control tasks */
 #define TURN_BRIEF_NS 250000ull  /* a throttled writer's slice: one small batch */
+
+/* Sharing tables (shortage.h). For each free process, thread or TCP socket, a user may hold one,
+ * and one more for each 256 of the table. So others find about 200, or 1/17 of a large table. */
+#define SHORTAGE_ENTRIES_PER_WEIGHT 256
+#define SHORTAGE_WEIGHT_MAX 16
+#define SHORTAGE_HOLDERS 8 /* users whose count is remembered, for each table */
+/* A shortage ends 1/32 of the limit below what one user may hold, so that it does not come and go
+ * with each call of a program that keeps trying. */
+#define SHORTAGE_RELIEF_SHARE 32
 
 /* Lending (balance.h). Under emulation, a hand-off costs each busy core 100 to 200 us. */
 #define ENTRY_COST_US 200

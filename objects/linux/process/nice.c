@@ -26,7 +26,7 @@ static uint64_t *lead_of(const struct task *task)
     return TASK_ENTRY(STATE(nice_leads).lead_ns, task, lead_ns);
 }
 
-static int level_of(const struct task *task)
+int nice_level(const struct task *task)
 {
     return task->scheduling.policy == SCHED_IDLE ? IDLE_LEVEL : task->scheduling.nice;
 }
@@ -61,9 +61,9 @@ static int find_lowest_level(const struct task *first)
 {
     int lowest = IDLE_LEVEL;
     for (const struct task *task = first; task != NULL; task = next_rival(task))
-        lowest = level_of(task) < lowest ? level_of(task) : lowest;
+        lowest = nice_level(task) < lowest ? nice_level(task) : lowest;
     for (const struct loan *loan = NULL; (loan = next_lent_rival(first, loan)) != NULL;)
-        lowest = level_of(loan->task) < lowest ? level_of(loan->task) : lowest;
+        lowest = nice_level(loan->task) < lowest ? nice_level(loan->task) : lowest;
     return lowest;
 }
 
@@ -100,7 +100,7 @@ void nice_poll(void)
         other = NULL;
     /* Hand-offs cut time slices short, so taking turns would not be fair even among equals. */
     const bool counts_equals = balance_is_active();
-    while (other != NULL && !counts_equals && level_of(other) == level_of(first))
+    while (other != NULL && !counts_equals && nice_level(other) == nice_level(first))
         other = next_rival(other);
     if (STATE(nice_leads).is_contended != (other != NULL))
         STATE(nice_leads).is_contended = other != NULL;
@@ -108,10 +108,10 @@ void nice_poll(void)
         choose(first);
 }
 
-static uint64_t scale(const struct task *task, int lowest_level, uint64_t ns)
+uint64_t nice_scale(int levels, uint64_t ns)
 {
     uint64_t scaled_ns = ns < CHARGE_NS_MAX ? ns : CHARGE_NS_MAX;
-    for (int level = lowest_level; level < level_of(task); level++)
+    for (int i = 0; i < levels; i++)
         scaled_ns += scaled_ns / 4;
     return scaled_ns;
 }
@@ -119,7 +119,7 @@ static uint64_t scale(const struct task *task, int lowest_level, uint64_t ns)
 void nice_end_turn(const struct task *task, uint64_t took_ns)
 {
     if (STATE(nice_leads).is_contended && task->thread->priority == 0)
-        *lead_of(task) += scale(task, STATE(nice_leads).lowest_level, took_ns);
+        *lead_of(task) += nice_scale(nice_level(task) - STATE(nice_leads).lowest_level, took_ns);
 }
 
 /* The lead is bounded, as the rivals may have no use for that core. */
@@ -128,9 +128,9 @@ void nice_charge_lent(const struct task *task, uint64_t ns)
     const struct task *first = find_rival(task, threads_first_waiting());
     if (first == NULL)
         return;
-    const int lowest = find_lowest_level(first);
-    if (*lead_of(task) < LOAN_LAG_NS + scale(task, lowest, CHARGE_NS_MAX))
-        *lead_of(task) += scale(task, lowest, ns);
+    const int levels = nice_level(task) - find_lowest_level(first);
+    if (*lead_of(task) < LOAN_LAG_NS + nice_scale(levels, CHARGE_NS_MAX))
+        *lead_of(task) += nice_scale(levels, ns);
 }
 
 uint64_t nice_lead_ns(const struct task *task)

@@ -8,6 +8,11 @@
 
 struct task;
 
+/* Its nice value; a higher one for SCHED_IDLE. */
+int nice_level(const struct task *task);
+/* What `ns` of processor time, at most two turns, count for a task `levels` above its rivals. */
+uint64_t nice_scale(int levels, uint64_t ns);
+
 void nice_begin_task(const struct task *task);
 /* After shares_poll: chooses among the runnable tasks of the user who is next. O(runnable threads).
  * It writes nothing while they all have the same nice value, and none is lent. */

@@ -3,6 +3,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/process/balance.h"
 #include "objects/linux/process/lending.h"
+#include "objects/linux/process/nice.h"
 #include "objects/linux/process/task.h"
 
 /* A lead that is tolerated, so that light work keeps its order. */
@@ -10,8 +11,11 @@
 /* Of a longer turn, most was a snapshot or a failover. */
 #define CHARGE_NS_MAX (10 * TURN_NS)
 
+/* A user's entry of level 0 counts all its threads. Each other one counts those of its level again,
+ * by their weight. A thread waits for the larger of its two leads. */
 struct share {
     uint32_t user;
+    int level;
     uint64_t lead_ns; /* over the waiting user who has computed least; 0: the entry is free */
 };
 
@@ -22,7 +26,8 @@ struct shares {
     uint32_t used; /* no entry behind so many has a lead */
     uint64_t round_ns;
     struct share entries[SHARES_MAX];
-    uint64_t reserved[4];
+    int turn_level;
+    uint64_t reserved[3];
 };
 
 STATE_VARIABLE(struct shares, shares);
@@ -33,29 +38,51 @@ static uint32_t user_of(const struct thread *thread)
     return task == NULL ? 0 : task->cred.uids[REAL];
 }
 
-static uint64_t lead_of(uint32_t user)
+/* A task that is killed releases what it holds without delay. */
+static int level_of(const struct thread *thread)
 {
-    for (unsigned i = 0; i < STATE(shares).used; i++) {
-        if (STATE(shares).entries[i].user == user)
-            return STATE(shares).entries[i].lead_ns;
+    const struct task *task = task_of_thread(thread);
+    if (task == NULL || task->thread != thread || nice_level(task) <= 0 || task_is_ending(task))
+        return 0;
+    return nice_level(task);
+}
+
+static uint64_t lead_of(uint32_t user, int level)
+{
+    const struct shares *all = &STATE(shares);
+    uint64_t lead_ns = 0;
+    for (const struct share *entry = all->entries; entry < all->entries + all->used; entry++) {
+        if (entry->user == user && (entry->level == 0 || entry->level == level) &&
+            entry->lead_ns > lead_ns)
+            lead_ns = entry->lead_ns;
     }
-    return 0;
+    return lead_ns;
 }
 
 /* Without room, the smallest lead is forgotten. */
-static struct share *entry_for(uint32_t user)
+static struct share *entry_for(uint32_t user, int level)
 {
     struct shares *all = &STATE(shares);
     struct share *least = all->entries;
     for (struct share *entry = all->entries; entry < all->entries + all->used; entry++) {
-        if (entry->user == user)
+        if (entry->user == user && entry->level == level)
             return entry;
         least = entry->lead_ns < least->lead_ns ? entry : least;
     }
     if (all->used == 0 || (least->lead_ns != 0 && all->used < SHARES_MAX))
         least = &all->entries[all->used++];
-    *least = (struct share){.user = user};
+    *least = (struct share){.user = user, .level = level};
     return least;
+}
+
+/* The lead is bounded, as nice.h may run a thread that this module would pass over. */
+static void charge_level(uint32_t user, int level, uint64_t ns)
+{
+    if (level == 0)
+        return;
+    struct share *entry = entry_for(user, level);
+    if (entry->lead_ns < LOAN_LAG_NS + nice_scale(level, TURN_NS))
+        entry->lead_ns += nice_scale(level, ns);
 }
 
 static bool several_users_wait(void)
@@ -72,16 +99,18 @@ static bool several_users_wait(void)
     return false;
 }
 
-/* The first thread whose user's lead is at most `enough_ns`, or else the first with the least. */
+/* The first thread whose lead is at most `enough_ns`, or else the first with the least. */
 static struct thread *find_least(uint64_t enough_ns, uint64_t *least_ns)
 {
     struct thread *found = NULL;
     uint32_t last_user = 0;
+    int last_level = 0;
     for (struct thread *thread = threads_first_waiting(); thread != NULL; thread = thread->next) {
-        if (found != NULL && user_of(thread) == last_user)
+        if (found != NULL && user_of(thread) == last_user && level_of(thread) == last_level)
             continue;
         last_user = user_of(thread);
-        const uint64_t lead_ns = lead_of(last_user);
+        last_level = level_of(thread);
+        const uint64_t lead_ns = lead_of(last_user, last_level);
         if (found == NULL || lead_ns < *least_ns) {
             found = thread;
             *least_ns = lead_ns;
@@ -109,7 +138,8 @@ void shares_poll(uint64_t now_ns)
     struct shares *all = &STATE(shares);
     if (all->is_charged) {
         const uint64_t took_ns = now_ns - all->round_ns;
-        entry_for(all->turn_user)->lead_ns += took_ns < CHARGE_NS_MAX ? took_ns : CHARGE_NS_MAX;
+        entry_for(all->turn_user, 0)->lead_ns += took_ns < CHARGE_NS_MAX ? took_ns : CHARGE_NS_MAX;
+        charge_level(all->turn_user, all->turn_level, took_ns);
         all->is_charged = false;
     }
     if (all->is_contended != several_users_wait())
@@ -127,16 +157,21 @@ void shares_note_turn(const struct thread *thread)
         return;
     all->is_charged = true;
     all->turn_user = user_of(thread);
+    all->turn_level = level_of(thread);
 }
 
 /* The lead is bounded, as the waiting threads may have no use for that core. */
 void shares_charge_lent(const struct task *task, uint64_t ns)
 {
-    if (STATE(shares).is_contended && shares_lead_ns(task) < CHARGE_NS_MAX)
-        entry_for(task->cred.uids[REAL])->lead_ns += ns < CHARGE_NS_MAX ? ns : CHARGE_NS_MAX;
+    const uint32_t user = task->cred.uids[REAL];
+    if (!STATE(shares).is_contended)
+        return;
+    if (lead_of(user, 0) < CHARGE_NS_MAX)
+        entry_for(user, 0)->lead_ns += ns < CHARGE_NS_MAX ? ns : CHARGE_NS_MAX;
+    charge_level(user, level_of(task->thread), ns);
 }
 
 uint64_t shares_lead_ns(const struct task *task)
 {
-    return lead_of(task->cred.uids[REAL]);
+    return lead_of(task->cred.uids[REAL], level_of(task->thread));
 }

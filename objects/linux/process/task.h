@@ -42,8 +42,8 @@ struct call_record {
     bool has_more_room;                 /* readv: another buffer follows this one */
     bool has_read_packet;               /* a whole pipe packet was consumed */
     const struct futex_key *pi_futex;   /* FUTEX_WAIT_REQUEUE_PI: its lock, until it is requeued */
-    bool pi_owner_died; /* it has got a PI futex whose word still names the former owner */
-    uint64_t reserved[1];
+    bool pi_owner_died;     /* it has got a PI futex whose word still names the former owner */
+    uint64_t group_signals; /* see signals_note_group */
 };
 
 /* Members that each system call writes come first. */

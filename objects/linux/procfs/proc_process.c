@@ -10,6 +10,7 @@
 #include "objects/linux/lib/text.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/stack.h"
 #include "objects/linux/mounts/calls.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"
@@ -287,7 +288,7 @@ static int64_t fill_stat(struct text *text, const struct inode *inode)
         shows_addresses ? footprint_of(process, 0) : (struct footprint){0};
     text_add(text, "%lu %lu %lu %lu %lu %lu 0 0 ", bytes_of(process), pages_of(process),
              process_limit(process, RLIMIT_RSS), sizes.code_first, sizes.code_end,
-             shows_addresses ? (unsigned long)STACK_END : 0);
+             shows_addresses ? stack_start(process) : 0);
     text_add(text, "%lu %lu %lu %lu 0 0 0 %d %u %u %u 0 0 0 ",
              task == NULL ? 0 : task->pending.bits & INT32_MAX,
              task == NULL ? 0 : task->blocked & INT32_MAX,

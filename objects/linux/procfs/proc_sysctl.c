@@ -5,6 +5,7 @@
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/cgroups/cgroupfs.h"
+#include "objects/linux/files/kmsg.h"
 #include "objects/linux/files/locks.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/sysctl.h"
@@ -32,9 +33,9 @@ static const struct {
     {"sys/fs/leases-enable", "1\n"},
     {"sys/fs/overflowgid", "65534\n"},
     {"sys/fs/overflowuid", "65534\n"},
-    {"sys/fs/protected_fifos", "0\n"},
+    {"sys/fs/protected_fifos", NULL},
     {"sys/fs/protected_hardlinks", "1\n"},
-    {"sys/fs/protected_regular", "0\n"},
+    {"sys/fs/protected_regular", NULL},
     {"sys/fs/protected_symlinks", "1\n"},
     {"sys/fs/suid_dumpable", "0\n"},
     {"sys/kernel/dmesg_restrict", "1\n"},
@@ -96,7 +97,7 @@ static const struct {
     {"sys/kernel/overflowgid", "65534\n"},
     {"sys/kernel/overflowuid", "65534\n"},
     {"sys/kernel/pid_max", NULL},
-    {"sys/kernel/randomize_va_space", "0\n"},
+    {"sys/kernel/randomize_va_space", NULL},
     {"sys/kernel/sem", NULL},
     {"sys/kernel/shmall", NULL},
     {"sys/kernel/shmmax", NULL},
@@ -184,6 +185,14 @@ static int64_t fill_constant(struct text *text, const struct inode *inode)
     return 0;
 }
 
+static int64_t store_setting(enum sysctl setting, const char *text, size_t bytes)
+{
+    const int64_t result = sysctl_write(setting, text, bytes);
+    if (result > 0 && setting >= SYSCTL_SWAPPINESS && setting <= SYSCTL_KPTR_RESTRICT)
+        kmsg_print(KERN_WARNING, "/proc/%s has no effect in a world", sysctl_path(setting));
+    return result;
+}
+
 /* A constant accepts only the value that it has. */
 static int64_t store_constant(const struct inode *inode, const char *text, size_t bytes)
 {
@@ -191,7 +200,7 @@ static int64_t store_constant(const struct inode *inode, const char *text, size_
     if (constants[inode->item].path == NULL)
         return -ENOENT;
     if (value == NULL)
-        return sysctl_write(setting_of(inode), text, bytes);
+        return store_setting(setting_of(inode), text, bytes);
     const size_t length = strlen(value);
     bool is_same = bytes == length || bytes + 1 == length;
     for (size_t i = 0; is_same && i < bytes; i++)

@@ -100,4 +100,7 @@ const struct sysctl_setting sysctl_table[SYSCTLS_MAX] = {
                                       1,
                                       RR_TIMESLICE_MS_MAX},
     [SYSCTL_SCHED_LEND_ALWAYS] = {.path = "sys/kernel/sched_lend_always", 0, 0, 1},
+    [SYSCTL_PROTECTED_FIFOS] = {.path = "sys/fs/protected_fifos", 0, 0, 2},
+    [SYSCTL_PROTECTED_REGULAR] = {.path = "sys/fs/protected_regular", 0, 0, 2},
+    [SYSCTL_RANDOMIZE_VA_SPACE] = {.path = "sys/kernel/randomize_va_space", 2, 0, 2},
 };

@@ -78,6 +78,8 @@ int64_t linux_kill(int id, int number)
         if (!may_signal(process, number))
             continue;
         sent++;
+        if (id <= 0)
+            signals_note_group(process, number);
         (void)send(process, NULL, &info);
     }
     if (found == 0)

@@ -55,19 +55,28 @@ static bool add_to_timer(struct signals *signals, const struct signal_info *info
     return queued != NULL;
 }
 
-/* For a real-time signal. The receiver counts, too, as a timer is no user. */
+static uint64_t weigh_queues(const struct process *process)
+{
+    uint64_t count = process->pending.queued;
+    for (const struct task *task = process->first; task != NULL; task = task->next)
+        count += task->pending.queued;
+    return count;
+}
+
+static uint64_t count_queued(uint32_t user)
+{
+    return census_sum(user, weigh_queues);
+}
+
+/* For a real-time signal. As on Linux, it counts for the receiver. */
 static bool has_room(const struct process *process, const struct signals *signals)
 {
     if (signals->queued >= process_limit(process, RLIMIT_SIGPENDING))
         return false;
     if (signals->queued < SIGNALS_SURE)
         return true;
-    if (process->cred.uids[EFFECTIVE] != 0 &&
-        STATE(queued_count) >= shortage_share(SIGNALS_ALL_MAX)) {
-        shortage_set(SHORTAGE_SIGNALS, true);
-        return false;
-    }
-    return shortage_admits(SHORTAGE_SIGNALS, STATE(queued_count), SIGNALS_ALL_MAX);
+    return shortage_admits_for(census_user(process), SHORTAGE_SIGNALS, STATE(queued_count), 1,
+                               SIGNALS_ALL_MAX, count_queued);
 }
 
 /* False: no room. The signal is still delivered, without siginfo, unless sigqueue(3) sent it. */
@@ -274,6 +283,12 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
         thread_wake(taker->thread);
     task_event(&signals_as_files);
     return kept ? 0 : -EAGAIN;
+}
+
+void signals_note_group(struct process *process, int number)
+{
+    for (struct task *task = process->first; task != NULL && number != 0; task = task->next)
+        task->record.group_signals |= SIGNAL_BIT(number);
 }
 
 /* What comes of a call of its own looks as if the program had sent it. SIGPIPE and SIGXFSZ go to

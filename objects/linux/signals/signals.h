@@ -42,6 +42,9 @@ void signal_send(struct process *process, struct task *task, int number);
 /* 0, or -EAGAIN: `info` was not queued. The signal is pending anyway, unless it is SI_QUEUE. */
 int64_t signal_send_info(struct process *process, struct task *task,
                          const struct signal_info *info);
+/* Call with each signal that goes to `process` as one of several, such as its group. A child that
+ * it is creating meanwhile gets the signal too. */
+void signals_note_group(struct process *process, int number);
 void signals_drop(struct signals *signals);
 /* Wakes another task for the process's pending signals in `bits`, which one no longer takes. */
 void signals_find_taker(struct process *process, uint64_t bits);

@@ -8,6 +8,7 @@
 #include "objects/core/state.h"
 #include "objects/linux/lib/bpf.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
@@ -29,6 +30,17 @@ static bool begin_filtering(const struct socket *socket)
     return socket->kind != KIND_TCP || stream_set_filter(ip_of(socket)->stream, socket);
 }
 
+static uint64_t weigh_filter(const struct socket *socket)
+{
+    const struct socket_filter *filter = socket->filter;
+    return filter == NULL ? 0 : CENSUS_WHOLE * filter->count / filter->references;
+}
+
+static uint64_t count_instructions(uint32_t user)
+{
+    return sockets_sum(user, weigh_filter) / CENSUS_WHOLE;
+}
+
 int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
 {
     struct sock_fprog reported;
@@ -39,12 +51,11 @@ int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
         return -EPERM;
     if (reported.filter == NULL || reported.len == 0 || reported.len > BPF_MAXINSNS)
         return -EINVAL;
-    uint64_t most =
-        shortage_is_exempt() ? FILTER_INSTRUCTIONS_MAX : shortage_share(FILTER_INSTRUCTIONS_MAX);
+    if (!shortage_admits(SHORTAGE_SOCKET_FILTERS, STATE(filter_instructions), reported.len,
+                         FILTER_INSTRUCTIONS_MAX, count_instructions))
+        return -ENOMEM;
     size_t program_bytes = reported.len * sizeof *reported.filter;
-    struct socket_filter *filter = STATE(filter_instructions) + reported.len > most
-                                       ? NULL
-                                       : malloc(sizeof *filter + program_bytes);
+    struct socket_filter *filter = malloc(sizeof *filter + program_bytes);
     if (filter == NULL)
         return -ENOMEM;
     int64_t error = !program_take(filter->program, (uintptr_t)reported.filter, program_bytes)

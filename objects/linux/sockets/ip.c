@@ -2,11 +2,13 @@
 
 #include <asm-generic/errno.h>
 #include <linux/poll.h>
+#include <lwip/memp.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
+#include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/defaults.h"
@@ -328,18 +330,81 @@ bool pools_world_is_full(void)
     return frames_are_exhausted();
 }
 
+/* Root's reserve of connections is not an eighth, so this is a table of which the users' share is
+ * the rest. Connections in TIME-WAIT give way, and count as free. */
+static struct table_use connections_use(void)
+{
+    const uint64_t share =
+        pools_limit(MEMP_TCP_PCB) - NETWORK_CONNECTIONS_KEPT - NETWORK_CONNECTIONS_OF_ROOT;
+    const uint64_t left = network_ordinary_connections_left();
+    return (struct table_use){left < share ? share - left : 0, shortage_limit_for_share(share)};
+}
+
+static uint64_t weigh_connection(const struct socket *socket)
+{
+    if (socket->kind != KIND_TCP)
+        return 0;
+    return socket->listens ? stream_count_peers(ip_of(socket)->stream) : 1;
+}
+
+static uint64_t count_connections(uint32_t user)
+{
+    return sockets_sum(user, weigh_connection);
+}
+
+/* Root's bound is the pool's. */
+static bool user_may_connect(uint32_t user)
+{
+    const struct table_use use = connections_use();
+    return user == SHORTAGE_ROOT || shortage_admits_for(user, SHORTAGE_CONNECTIONS, use.used, 1,
+                                                        use.limit, count_connections);
+}
+
+bool stream_admit_peer(const void *owner)
+{
+    const struct socket *listener = owner;
+    return socket_is_exempt(listener) || user_may_connect(listener->user);
+}
+
+static uint64_t weigh_listener(const struct socket *socket)
+{
+    return socket->kind == KIND_TCP && socket->listens;
+}
+
+static uint64_t count_listeners(uint32_t user)
+{
+    return sockets_sum(user, weigh_listener);
+}
+
+bool ip_admits_listener(uint32_t user)
+{
+    return shortage_admits_for(user, SHORTAGE_LISTENERS, pools_used(MEMP_TCP_PCB_LISTEN), 1,
+                               pools_limit(MEMP_TCP_PCB_LISTEN), count_listeners);
+}
+
+static uint64_t weigh_udp(const struct socket *socket)
+{
+    return socket->kind == KIND_UDP;
+}
+
+static uint64_t count_udp(uint32_t user)
+{
+    return sockets_sum(user, weigh_udp);
+}
+
 /* Those of the world's own ports and of root count, too. */
 void ip_note_shortages(void)
 {
-    const unsigned relief = NETWORK_CONNECTIONS_OF_ROOT / 4;
-    unsigned left = network_ordinary_connections_left();
-    if (left == 0 || left >= relief)
-        shortage_set(SHORTAGE_CONNECTIONS, left == 0);
+    const struct table_use use = connections_use();
+    if (use.used == shortage_share(use.limit))
+        shortage_set(SHORTAGE_CONNECTIONS, true);
+    shortage_released(SHORTAGE_CONNECTIONS, use.used, use.limit);
     size_t bytes = network_ordinary_memory_left();
     if (bytes == 0 || bytes >= NETWORK_MEMORY_OF_ROOT_BYTES / 4)
         shortage_set(SHORTAGE_NETWORK_BUFFERS, bytes == 0);
-    shortage_released(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX);
-    shortage_released(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX);
+    shortage_released(SHORTAGE_LISTENERS, pools_used(MEMP_TCP_PCB_LISTEN),
+                      pools_limit(MEMP_TCP_PCB_LISTEN));
+    shortage_released(SHORTAGE_UDP_SOCKETS, pools_used(MEMP_UDP_PCB), pools_limit(MEMP_UDP_PCB));
 }
 
 /* When connections run short, a process that has many leaves the others to the rest. */
@@ -362,7 +427,8 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
     if (!ip_admits_connection(is_ordinary, type == SOCK_STREAM))
         return NULL;
     if (type == SOCK_STREAM) {
-        struct stream *stream = may_connect() ? stream_new() : NULL;
+        struct stream *stream =
+            user_may_connect(shortage_user()) && may_connect() ? stream_new() : NULL;
         if (stream == NULL)
             return NULL;
         stream_set_netns(stream, netns);
@@ -372,7 +438,8 @@ struct socket *ip_socket_new(int family, int type, int protocol, unsigned netns)
             defaults_apply(socket);
         return socket;
     }
-    if (!shortage_admits(SHORTAGE_UDP_SOCKETS, network_mailboxes_used(), NETWORK_MAILBOXES_MAX))
+    if (!shortage_admits(SHORTAGE_UDP_SOCKETS, pools_used(MEMP_UDP_PCB), 1,
+                         pools_limit(MEMP_UDP_PCB), count_udp))
         return NULL;
     struct ip_socket *ip = calloc(1, sizeof *ip);
     enum dgram_type its = protocol == IPPROTO_UDP ? DGRAM_UDP

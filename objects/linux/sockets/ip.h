@@ -57,6 +57,8 @@ void ip_note_shortages(void);
 bool ip_is_ordinary(bool is_exempt, unsigned netns);
 /* Whether a socket may take memory for a connection, and if `is_new` a connection. */
 bool ip_admits_connection(bool is_ordinary, bool is_new);
+/* Whether `user` may have one more listening TCP socket, by the rule of shortage.h. */
+bool ip_admits_listener(uint32_t user);
 /* Whether a socket of another user keeps it from sharing `local` by SO_REUSEPORT. */
 bool ip_is_another_users(const struct socket *socket, const struct endpoint *local);
 

@@ -30,12 +30,12 @@
 
 #define FILTER_INSTRUCTIONS_MAX 65536u /* in all filters: a broadcast may run them all */
 
-#define SOCKETS_MAX 65536u          /* in total: bind(2) and /proc scan them */
+#define SOCKETS_MAX 131072u         /* in total: bind(2) and /proc scan them */
 #define CALL_CHUNK_BYTES (1u << 20) /* bytes transferred between yields */
 #define CALL_CHUNK_MESSAGES 64u     /* messages transferred between yields */
 
 /* Unix domain sockets. */
-#define NAME_BUCKETS 4096u             /* hash of abstract names: mean chain length <= 16 */
+#define NAME_BUCKETS 4096u             /* hash of abstract names: mean chain length <= 32 */
 #define LOST_STEPS_A_CLOSE 512u        /* amortized garbage collection work per close */
 #define LOST_INTERVAL_NS 1000000000ull /* until a skipped collection runs */
 #define PACKET_COSTS 256u              /* overhead charged to the buffer */
@@ -44,6 +44,6 @@
 /* Queued in all Unix sockets: half of the Linux layer's heap in a world of 512 MiB. No socket holds
  * more than remains free, but each may have one packet. */
 #define QUEUED_BYTES_MAX (24u << 20)
-#define FILES_IN_FLIGHT_MAX 16384u /* SCM_RIGHTS files, which count against no process */
+#define FILES_IN_FLIGHT_MAX 32768u /* SCM_RIGHTS files, which count against no process */
 
 #endif

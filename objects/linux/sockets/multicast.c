@@ -2,7 +2,9 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
+#include "objects/core/limits.h"
 #include "objects/linux/memory/program_memory.h"
+#include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/udp.h"
 #include "objects/network/groups.h"
 
@@ -84,6 +86,36 @@ static struct group_request decode(const struct group_option *option, bool six,
         request.source = endpoint_in(six, &given->either.gsr_source);
     }
     return request;
+}
+
+static uint64_t weigh_memberships(const struct socket *socket)
+{
+    return socket->kind == KIND_UDP ? groups_use_of(ip_of(socket)->dgram_socket).memberships : 0;
+}
+
+static uint64_t count_memberships(uint32_t user)
+{
+    return sockets_sum(user, weigh_memberships);
+}
+
+static uint64_t weigh_groups(const struct socket *socket)
+{
+    return socket->kind == KIND_UDP ? groups_use_of(ip_of(socket)->dgram_socket).groups : 0;
+}
+
+static uint64_t count_groups(uint32_t user)
+{
+    return sockets_sum(user, weigh_groups);
+}
+
+bool groups_admit_join(bool is_new_on_wire)
+{
+    const struct groups_use use = groups_use_of(NULL);
+    if (is_new_on_wire && !shortage_admits(SHORTAGE_MULTICAST_GROUPS, use.groups, 1,
+                                           FRAME_FILTER_GROUPS_MAX, count_groups))
+        return false;
+    return shortage_admits(SHORTAGE_MEMBERSHIPS, use.memberships, 1, GROUPS_MEMBERSHIPS_MAX,
+                           count_memberships);
 }
 
 static int64_t change_membership(const struct socket *socket, const struct group_option *option,

@@ -23,7 +23,7 @@ int64_t own_socket_listen_tcp(struct endpoint *local, uint32_t user, struct sock
     if (user != 0 && local->port != 0 && local->port < tunable_get(TUNABLE_UNPRIVILEGED_PORT_START))
         return -EACCES;
     if (!sockets_admit() || !ip_admits_connection(user != 0, true) ||
-        (user != 0 && network_listeners_used() >= shortage_share(NETWORK_LISTENERS_MAX)))
+        !ip_admits_listener(user != 0 ? user : SHORTAGE_ROOT))
         return -ENOBUFS;
     struct stream *stream = stream_new();
     int family = local->version == ENDPOINT_IP6 ? AF_INET6 : AF_INET;

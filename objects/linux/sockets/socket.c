@@ -190,9 +190,28 @@ struct socket *socket_of_file(const struct file *file)
 static struct socket *sockets;
 static uint32_t socket_count; /* without those that an earlier release made */
 
+uint64_t sockets_sum(uint32_t user, uint64_t (*weigh)(const struct socket *socket))
+{
+    uint64_t sum = 0;
+    for (const struct socket *socket = sockets; socket != NULL; socket = socket->next)
+        sum += socket->user == user && !socket_is_exempt(socket) ? weigh(socket) : 0;
+    return sum;
+}
+
+static uint64_t weigh_socket(const struct socket *socket)
+{
+    (void)socket;
+    return 1;
+}
+
+static uint64_t count_sockets(uint32_t user)
+{
+    return sockets_sum(user, weigh_socket);
+}
+
 bool sockets_admit(void)
 {
-    return shortage_admits(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
+    return shortage_admits(SHORTAGE_SOCKETS, socket_count, 1, SOCKETS_MAX, count_sockets);
 }
 
 void sockets_tidy(void)

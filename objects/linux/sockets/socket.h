@@ -160,6 +160,8 @@ struct socket {
 const struct socket_operations *kind_of(const struct socket *socket);
 /* Whether it may use root's reserves (shortage.h). */
 bool socket_is_exempt(const struct socket *socket);
+/* The sum of `weigh` over the sockets of `user`, as shortage.h names users. */
+uint64_t sockets_sum(uint32_t user, uint64_t (*weigh)(const struct socket *socket));
 /* Whether it is a TCP, UDP or ICMP socket. */
 bool socket_is_ip(const struct socket *socket);
 /* NULL: the file is no socket. */

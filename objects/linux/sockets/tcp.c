@@ -152,8 +152,7 @@ static int64_t tcp_listen(struct socket *socket, int backlog)
     local = ip_as_bound(socket, local);
     if (!socket->listens && ip_is_another_users(socket, &local))
         return -EADDRINUSE;
-    if (!socket->listens &&
-        !shortage_admits(SHORTAGE_LISTENERS, network_listeners_used(), NETWORK_LISTENERS_MAX))
+    if (!socket->listens && !ip_admits_listener(shortage_user()))
         return -ENOBUFS;
     (void)stream_set_option(stream, STREAM_LINK, ip_device(socket)); /* for its address */
     enum network_status status = stream_listen(stream, waiting);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
+#include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/net_namespace.h"
 #include "objects/linux/sockets/unix.h"
@@ -193,9 +194,13 @@ static int64_t unix_accept(struct socket *socket, struct socket **accepted)
         return (socket->shut & RCV_SHUTDOWN) != 0 && (socket->file->flags & O_NONBLOCK) == 0
                    ? -EINVAL
                    : -EAGAIN;
+    if (!sockets_admit())
+        return -ENFILE;
     listener->waiting = end->next;
     listener->waiting_count--;
     end->next = NULL;
+    end->socket.user = credentials_current()->uids[EFFECTIVE]; /* it was the client's so far */
+    end->socket.is_confined = pid_namespace_confines_caller();
     *accepted = &end->socket;
     task_event(room_of(listener));
     return 0;

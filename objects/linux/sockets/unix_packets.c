@@ -195,6 +195,20 @@ bool has_room(const struct end *to, const struct socket *from)
     return to->queued * 4 <= buffer && room_in(to, from) > 0;
 }
 
+/* Files count for the sender. Without a connection, they count for the receiver. */
+static uint64_t count_files_in_flight(uint32_t user)
+{
+    uint64_t count = 0;
+    for (const struct socket *socket = NULL; (socket = sockets_next(socket)) != NULL;) {
+        const struct end *end = socket->kind == KIND_UNIX ? end_of(socket) : NULL;
+        if (end == NULL || (end->peer != NULL ? end->peer : end)->socket.user != user)
+            continue;
+        for (const struct packet *packet = end->first; packet != NULL; packet = packet->next)
+            count += packet->file_count;
+    }
+    return count;
+}
+
 int64_t unix_send(struct socket *socket, const void *data, size_t bytes,
                   struct ancillary *ancillary)
 {
@@ -219,8 +233,8 @@ int64_t unix_send(struct socket *socket, const void *data, size_t bytes,
     if (unix_sink_take(to, data, bytes))
         return (int64_t)bytes;
     if (ancillary != NULL && ancillary->file_count > 0 &&
-        !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_in_flight + ancillary->file_count - 1,
-                         FILES_IN_FLIGHT_MAX))
+        !shortage_admits(SHORTAGE_FILES_IN_FLIGHT, files_in_flight, ancillary->file_count,
+                         FILES_IN_FLIGHT_MAX, count_files_in_flight))
         return -ETOOMANYREFS;
     size_t room = room_in(to, socket);
     if (room == 0 || (!is_stream && to->first != NULL && bytes > room)) {

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_LINUX_TERMINALS_LIMITS_H
 #define OBJECTS_LINUX_TERMINALS_LIMITS_H
 
-#define TERMINALS_MAX 1024 /* twice PROCESSES_STATIC; 10 KiB each */
+#define TERMINALS_MAX 2048 /* a user gets more than PROCESSES_STATIC; 10 KiB each */
 /* Bytes written at a time: each is processed singly, and may wake a reader. It exceeds
  * PIPE_WHOLE_BYTES, so that a partial write is possible. */
 #define TERMINAL_CHUNK_BYTES 8192u

@@ -17,6 +17,7 @@
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/mounts/volume.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/terminals/limits.h"
 #include "objects/linux/terminals/pty.h"
@@ -261,10 +262,28 @@ static bool is_own_instance(const struct volume *volume)
     return volume->type == VOLUME_TERMINALS && volume != volume_of_type(VOLUME_TERMINALS);
 }
 
+/* Weighs the slaves whose master is closed: they have no inode to name their user. */
+static uint64_t weigh_hung_up(const struct file *file)
+{
+    const struct terminal *terminal = file->state;
+    if (file->kind != &program_kind || !terminal->user_gone)
+        return 0;
+    return CENSUS_WHOLE / file->references / terminal->files;
+}
+
+static uint64_t count_terminals_of(uint32_t user)
+{
+    uint64_t count = census_sum_files(user, weigh_hung_up) / CENSUS_WHOLE;
+    for (const struct terminal *terminal = terminals; terminal != NULL; terminal = terminal->next)
+        count += !terminal->user_gone && terminal->inode->uid == user;
+    return count;
+}
+
 /* Until terminal_leave, it counts as a mount of an instance that could otherwise end. */
 static struct terminal *new_terminal_in(struct volume *devpts)
 {
-    if (!shortage_admits(SHORTAGE_TERMINALS, count_terminals(), TERMINALS_MAX))
+    if (!shortage_admits(SHORTAGE_TERMINALS, count_terminals(), 1, TERMINALS_MAX,
+                         count_terminals_of))
         return NULL;
     struct terminal *terminal = calloc(1, sizeof *terminal);
     if (terminal == NULL)

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_LINUX_TIME_LIMITS_H
 #define OBJECTS_LINUX_TIME_LIMITS_H
 
-#define TIMERS_MAX 4096 /* POSIX timers in the world; matches SIGNALS_QUEUED_MAX */
+#define TIMERS_MAX 8192 /* POSIX timers in the world; one user's fit SIGNALS_QUEUED_MAX */
 
 /* Expiries per scheduler round. Sending a signal may search a queue of thousands. */
 #define DUES_A_ROUND 32

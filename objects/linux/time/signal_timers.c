@@ -10,6 +10,7 @@
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
@@ -400,6 +401,15 @@ static struct signal_timer *add_timer(int clock, int number)
     return timer;
 }
 
+static uint64_t count_timers(uint32_t user)
+{
+    uint64_t count = 0;
+    for (const struct signal_timer *timer = timers; timer != NULL; timer = timer->next)
+        count +=
+            timer->number != NUMBER_OF_SLEEP && census_user(process_of(timer->process)) == user;
+    return count;
+}
+
 int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
 {
     struct timer_event event = {.signal = SIGALRM};
@@ -409,7 +419,7 @@ int64_t linux_timer_create(int clock, uint64_t event_at, uint64_t number_at)
     error = error != 0 ? error : check_event(&event);
     if (error != 0)
         return error;
-    if (!shortage_admits(SHORTAGE_TIMERS, timer_count, TIMERS_MAX))
+    if (!shortage_admits(SHORTAGE_TIMERS, timer_count, 1, TIMERS_MAX, count_timers))
         return -EAGAIN;
     int number = free_number();
     if (!program_give(number_at, &number, sizeof number))

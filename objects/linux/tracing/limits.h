@@ -7,10 +7,10 @@
 /* Instructions of all seccomp filters of a thread, each with a surcharge: as on Linux. */
 #define SECCOMP_THREAD_INSTRUCTIONS_MAX 32768
 #define SECCOMP_FILTER_SURCHARGE 4
-#define SECCOMP_BYTES_MAX (8u << 20) /* in total: 32 threads with maximal filters */
+#define SECCOMP_BYTES_MAX (16u << 20) /* in total: 64 threads with maximal filters */
 
-/* Every thread, and as many that have ended and that their tracers have not waited for. */
-#define TRACEES_MAX (2ull * THREADS_PROGRAM_MAX)
+/* One user can trace every thread, and nearly as many that it has not waited for. */
+#define TRACEES_MAX (4ull * THREADS_PROGRAM_MAX)
 
 #define CORE_PATTERN_BYTES 128  /* with the NUL, as on Linux */
 #define CORE_SEGMENTS_MAX 65000 /* ELF counts them in 16 bits */

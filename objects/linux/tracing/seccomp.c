@@ -13,6 +13,7 @@
 #include "objects/linux/lib/bpf.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/signals/numbers.h"
@@ -197,22 +198,42 @@ static int diverged_thread(const struct task *task)
     return 0;
 }
 
+static uint64_t weigh_filters(const struct process *process)
+{
+    uint64_t bytes = 0;
+    for (const struct task *task = process->first; task != NULL; task = task->next) {
+        uint64_t fraction = CENSUS_WHOLE;
+        for (const struct seccomp_filter *filter = filter_of(task); filter != NULL;
+             filter = filter->previous) {
+            fraction /= filter->references;
+            bytes += fraction * filter_bytes(filter->count);
+        }
+    }
+    return bytes;
+}
+
+static uint64_t count_filter_bytes(uint32_t user)
+{
+    return census_sum(user, weigh_filters) / CENSUS_WHOLE;
+}
+
 /* Takes `filter` if it returns 0. */
 static int64_t install(struct task *task, struct seccomp_filter *filter, uint32_t flags)
 {
     const bool syncs = (flags & SECCOMP_FILTER_FLAG_TSYNC) != 0;
     struct seccomp_filter *previous = filter_of(task);
     const uint32_t cost = filter->count + (previous == NULL ? 0 : previous->cost);
-    const uint64_t bytes = STATE(seccomp_bytes) + filter_bytes(filter->count);
+    const uint64_t bytes = filter_bytes(filter->count);
     if (!bpf_check(filter->program, filter->count, BPF_FOR_SECCOMP))
         return -EINVAL;
     if (cost > SECCOMP_THREAD_INSTRUCTIONS_MAX ||
-        bytes > (shortage_is_exempt() ? SECCOMP_BYTES_MAX : shortage_share(SECCOMP_BYTES_MAX)))
+        !shortage_admits(SHORTAGE_SECCOMP_FILTERS, STATE(seccomp_bytes), bytes, SECCOMP_BYTES_MAX,
+                         count_filter_bytes))
         return -ENOMEM;
     const int diverged = syncs ? diverged_thread(task) : 0;
     if (diverged != 0)
         return (flags & SECCOMP_FILTER_FLAG_TSYNC_ESRCH) != 0 ? -ESRCH : diverged;
-    STATE(seccomp_bytes) = bytes;
+    STATE(seccomp_bytes) += bytes;
     filter->previous = previous; /* with the task's reference */
     filter->references = 1;
     filter->depth = seccomp_filter_count(task) + 1;

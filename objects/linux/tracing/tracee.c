@@ -5,6 +5,7 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/namespaces/pid_namespace.h"
+#include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/signals/numbers.h"
@@ -50,10 +51,19 @@ static struct tracee *first_thread_of(const struct process *process)
 
 /* --- Attaching and detaching ------------------------------------------------------------------ */
 
+static uint64_t count_tracees(uint32_t user)
+{
+    uint64_t count = 0;
+    for (const struct tracee *at = STATE(tracees).first; at != NULL; at = at->next)
+        count += at->tracer != NULL && census_user(at->tracer->process) == user;
+    return count;
+}
+
 static struct tracee *allocate(void)
 {
-    const uint64_t most = shortage_is_exempt() ? TRACEES_MAX : shortage_share(TRACEES_MAX);
-    struct tracee *tracee = STATE(tracees).count < most ? calloc(1, sizeof *tracee) : NULL;
+    const bool has_room =
+        shortage_admits(SHORTAGE_TRACEES, STATE(tracees).count, 1, TRACEES_MAX, count_tracees);
+    struct tracee *tracee = has_room ? calloc(1, sizeof *tracee) : NULL;
     STATE(tracees).count += tracee != NULL;
     return tracee;
 }

@@ -1,8 +1,8 @@
 #include "objects/network/datagram/datagram.h"
 
 #include <lwip/mem.h>
+#include <lwip/memp.h>
 #include <lwip/pbuf.h>
-#include <lwip/stats.h>
 #include <lwip/udp.h>
 
 #include "objects/core/abi_calls.h"
@@ -17,6 +17,7 @@
 #include "objects/network/mib.h"
 #include "objects/network/netns/udp_nat.h"
 #include "objects/network/network.h"
+#include "objects/network/pools.h"
 #include "objects/network/ports.h"
 #include "objects/network/subscription.h"
 #include "objects/network/vlan_link.h"
@@ -93,10 +94,12 @@ static const struct udp_pcb *best_port(const struct udp_pcb *found)
 /* Of those that share a port, each sender has one. */
 static struct dgram_socket *choose(const struct udp_pcb *port, u16_t sender)
 {
+    if (!shares(port, port))
+        return port->recv_arg;
     unsigned count = 0;
     for (const struct udp_pcb *other = udp_pcbs; other != NULL; other = other->next)
         count += shares(other, port);
-    unsigned left = count > 1 && shares(port, port) ? sender % count : count;
+    unsigned left = count > 1 ? sender % count : count;
     for (const struct udp_pcb *other = udp_pcbs; other != NULL; other = other->next) {
         if (shares(other, port) && left-- == 0)
             return other->recv_arg;
@@ -197,7 +200,7 @@ void dgram_enqueue(struct dgram_socket *dgram, struct pbuf *data, const uint8_t 
 
 struct udp_pcb *dgram_new_port(void)
 {
-    bool some_left = lwip_stats.memp[MEMP_UDP_PCB]->used + LOOKUPS_MAX < MEMP_NUM_UDP_PCB;
+    bool some_left = pools_used(MEMP_UDP_PCB) + LOOKUPS_MAX < pools_limit(MEMP_UDP_PCB);
     return some_left && network_may_hold(false, 0) ? udp_new() : NULL;
 }
 
@@ -248,7 +251,7 @@ void dgram_set_filter(struct dgram_socket *dgram, const void *owner)
     dgram->filter_owner = owner;
 }
 
-/* At most one in 60 is taken. */
+/* At most one in four is taken. */
 static u16_t free_identifier(void)
 {
     for (;;) {

@@ -1,6 +1,7 @@
 #include "objects/network/netns/udp_nat.h"
 
 #include <lwip/mem.h>
+#include <lwip/memp.h>
 
 #include "include/container_network.h"
 #include "objects/core/gates.h"
@@ -9,6 +10,7 @@
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/network.h"
+#include "objects/network/pools.h"
 #include "objects/network/ports.h"
 #include "objects/network/vlan_link.h"
 
@@ -153,7 +155,7 @@ static struct udp_nat *outlet_of(const struct dgram_socket *dgram)
             return nat;
     }
     if ((ip_get_option(dgram->port, SOF_ORDINARY) &&
-         network_mailboxes_used() >= NETWORK_MAILBOXES_MAX / 8 * 7) ||
+         pools_used(MEMP_UDP_PCB) >= pools_limit(MEMP_UDP_PCB) / 8 * 7) ||
         udp_nat_open(IP4_ADDR_ANY, 0, netns, port, &nat) != NETWORK_OK)
         return NULL;
     nat->owner = dgram;

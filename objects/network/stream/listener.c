@@ -215,6 +215,14 @@ bool stream_has_peer(const struct stream *listener)
     return next_peer(listener, &before) != NULL;
 }
 
+unsigned stream_count_peers(const struct stream *listener)
+{
+    unsigned count = 0;
+    for (const struct stream *peer = listener->first; peer != NULL; peer = peer->next)
+        count++;
+    return count;
+}
+
 uint64_t stream_due_ns(const struct stream *stream)
 {
     uint64_t due_ns = ABI_NEVER;

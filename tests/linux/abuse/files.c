@@ -172,7 +172,7 @@ static void many_aio_events(void)
     int count = 0;
     while (syscall(SYS_io_setup, 8192, &(aio_context_t){0}) == 0)
         count++;
-    REQUIRE(errno == EAGAIN && count == 7);
+    REQUIRE(errno == EAGAIN && count == 3);
 }
 
 static const struct abuse_case cases[] = {

@@ -221,7 +221,7 @@ static void wide_multicast(void)
         members += setsockopt(one, SOL_IP, IP_ADD_MEMBERSHIP, &group, sizeof group) == 0;
         filters += setsockopt(one, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0;
     }
-    REQUIRE(members > 100 && members < SOCKETS && filters > 10 && filters < SOCKETS);
+    REQUIRE(members > 100 && members < SOCKETS && filters > 5 && filters < SOCKETS);
     REQUIRE(setsockopt(sender, SOL_IP, IP_MULTICAST_IF, &group, sizeof group) == 0);
     REQUIRE(setsockopt(sender, SOL_UDP, UDP_SEGMENT, &on, sizeof on) == 0);
     REQUIRE(connect(sender, (const struct sockaddr *)&to, sizeof to) == 0);

@@ -24,6 +24,28 @@ static void nothing_leads_out_of_a_bind_mount(void)
     REFUSED(openat(moved, "..", O_RDONLY), ENOENT);
 }
 
+static void set_protection(const char *kind, const char *level)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/proc/sys/fs/protected_%s", kind);
+    REQUIRE(write(open(path, O_WRONLY), level, 1) == 1);
+}
+
+static void creat_opens_no_planted_file(const char *kind, mode_t type)
+{
+    REQUIRE(mknod(kind, type | 0666, 0) == 0 && chown(kind, 1, 1) == 0);
+    set_protection(kind, "0");
+    REQUIRE(open(kind, O_RDWR | O_CREAT, 0666) >= 0);
+    set_protection(kind, "1");
+    REFUSED(open(kind, O_RDWR | O_CREAT, 0666), EACCES);
+    REQUIRE(open(kind, O_RDWR) >= 0);
+    REQUIRE(chmod(".", 01770) == 0 && open(kind, O_RDWR | O_CREAT, 0666) >= 0);
+    set_protection(kind, "2");
+    REFUSED(open(kind, O_RDWR | O_CREAT, 0666), EACCES);
+    REQUIRE(chmod(".", 01777) == 0 && chown(kind, 0, 0) == 0);
+    REQUIRE(open(kind, O_RDWR | O_CREAT, 0666) >= 0);
+}
+
 int main(void)
 {
     umask(0);
@@ -37,6 +59,8 @@ int main(void)
     REFUSED(open("planted/", O_RDONLY), EACCES);
     REQUIRE(open("planted/roots", O_RDONLY) >= 0);
     bind_follows_no_link();
+    creat_opens_no_planted_file("regular", S_IFREG);
+    creat_opens_no_planted_file("fifos", S_IFIFO);
     nothing_leads_out_of_a_bind_mount();
 
     REQUIRE(setresuid(ABUSE_USER, 0, 0) == 0);
