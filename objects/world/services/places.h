@@ -24,6 +24,9 @@
 #define SERVICES_COMMANDS "/usr/local/sbin"   /* has the links `reboot`, `poweroff` and `halt` */
 #define SERVICES_UTMP "/run/utmp"
 
+#define SERVICES_LOGIN "login-session"   /* the program's name for systemctl/login_session.h */
+#define SERVICES_RUNUSER "/sbin/runuser" /* or that below /usr */
+
 #define SYSTEMD_PROGRAM "/lib/systemd/systemd" /* or that below /usr */
 #define SYSTEMD_SOCKET "/run/systemd/private"
 #define SERVICES_NO_SYSTEMD "/etc/eidolon/no-systemd" /* if it exists, systemd is not started */

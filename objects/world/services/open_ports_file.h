@@ -1,0 +1,12 @@
+/* Keeps the list of open ports (include/open_ports.h) in the root file system, so that it survives
+ * a cold reboot. Never blocks. */
+#ifndef OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H
+#define OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H
+
+/* Applies the file. Without one all ports are open; a damaged one opens none, and is logged. */
+void open_ports_file_load(void);
+
+/* Replaces the file by the uploaded one, and applies it. Returns why nothing changed, or NULL. */
+const char *open_ports_file_replace(void);
+
+#endif
