@@ -54,6 +54,16 @@ class Init(Booted):
         self.assertEqual(self.sh("cut -d' ' -f1-4 /proc/1/stat"), "1 (init) S 0")
         self.assertEqual(self.state(), "1 up builtin")
 
+    def test_sysctl_d_applies_in_order_and_what_has_no_effect_is_logged(self):
+        self.begin(member("usr/lib/sysctl.d/10-a.conf", b"fs.file-max=5000\nkernel.msgmax=1\n"),
+                   member("usr/lib/sysctl.d/20-b.conf", b"kernel.msgmax=2\n"),
+                   member("etc/sysctl.d/20-b.conf", b"net.ipv4.ip_forward=1\nfs.file-max=6000\n"),
+                   member("etc/sysctl.conf", b"vm.swappiness=10\n"))
+        self.assertEqual(self.sh("sysctl -n fs.file-max kernel.msgmax"), "6000\n1")
+        self.assertIn("vm/swappiness has no effect", self.sh("dmesg"))
+        with open(self.world.log_path) as log:
+            self.assertIn("/20-b.conf:1 has no effect: net.ipv4.ip_forward=1", log.read())
+
     def test_failed_services_are_told(self):
         self.begin(*unit("bad", "Type=oneshot", "ExecStart=false", enabled=True), *noting("good"))
         self.assertIn("up builtin\nf bad.service\nF 1\n", self.world.look())
@@ -163,6 +173,14 @@ class ChangeOver(Booted):
         self.reboot("2 up systemd")
         self.assertEqual(self.sh("cat /seen /bin/systemctl /var/lib/dpkg/diversions"),
                          f"1 eidolon\nreal\n{others}")
+
+    def test_only_a_systemd_that_needs_fsopen_imports_no_credentials(self):
+        self.begin(member("usr/lib/x86_64-linux-gnu/systemd/libsystemd-shared-257.so", b""))
+        source = ("ln -sf /usr/lib/eidolon/systemctl /eidolon-generator; "
+                  "/eidolon-generator /a /b /c; cat /a/systemd-.service.d/*")
+        self.assertNotIn("ImportCredential=", self.sh(source))
+        self.sh("cd /usr/lib/x86_64-linux-gnu/systemd; mv * libsystemd-shared-259.1-2.so")
+        self.assertIn("\nImportCredential=\n", self.sh(source))
 
     def boot_slow_systemd(self, *members):
         """Returns a request for a screen, when shells have stopped waiting for systemd."""

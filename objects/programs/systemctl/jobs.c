@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "objects/programs/systemctl/boot_sysctl.h"
 #include "objects/programs/systemctl/conditions.h"
 #include "objects/programs/systemctl/crontab.h"
 #include "objects/programs/systemctl/directories.h"
@@ -349,6 +350,7 @@ int job_boot(const char *name)
     if (unit_read(name).load == UNIT_MASKED)
         return unlink(SERVICES_STARTING) != 0;
     if (text_ends(name, ".target")) {
+        boot_sysctl_apply();
         (void)job_generate();
         if (access("/bin/systemd-tmpfiles", X_OK) == 0)
             run_program("/bin/systemd-tmpfiles", "--create");

@@ -33,4 +33,7 @@
 
 #define BOOT_AWAIT_S 300u /* `eidolon world reboot` waits no longer for services to start */
 
+#define LOGIN_SESSION_S 120           /* for PAM to open a session: sshd's LoginGraceTime */
+#define LOGIN_REPORT_BYTES_MAX 65536u /* of the variables that PAM sets */
+
 #endif

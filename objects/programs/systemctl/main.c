@@ -12,6 +12,7 @@
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/links.h"
+#include "objects/programs/systemctl/login_session.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/report.h"
 #include "objects/programs/systemctl/supervisor.h"
@@ -369,6 +370,10 @@ int main(int count, char **words)
     const char *called = count > 0 ? path_name(words[0]) : "";
     if (strcmp(called, SERVICES_SUPERVISOR) == 0)
         return supervisor_main(count > 1 && strcmp(words[1], SERVICES_HANDOVER_OPTION) == 0);
+    if (strcmp(called, SERVICES_LOGIN) == 0 && count > 3)
+        return login_session_enter(words[1], words[2], words + 3);
+    if (strcmp(called, LOGIN_SESSION_HOLDER) == 0)
+        return login_session_hold();
     init_dispatch(count, words);
     asked.signal = words_signal("TERM");
     opterr = 0;

@@ -191,6 +191,17 @@ const char *path_name(const char *path)
     return slash == NULL ? path : slash + 1;
 }
 
+static int compare_file_names(const void *one, const void *other)
+{
+    return strcmp(path_name(*(char *const *)one), path_name(*(char *const *)other));
+}
+
+void list_sort_by_name(struct list *paths)
+{
+    if (paths->count > 0)
+        qsort(paths->items, paths->count, sizeof *paths->items, compare_file_names);
+}
+
 void path_make_directories(const char *path)
 {
     char *part = text_of("%s/", path);

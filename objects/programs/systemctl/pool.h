@@ -39,6 +39,8 @@ struct list list_of_paths(const char *pattern);
 /* Adds a directory's names with this suffix, except hidden ones and duplicates. A missing directory
  * counts as empty. Returns NULL, or an error message. */
 const char *list_add_entries(struct list *names, const char *directory, const char *ending);
+/* Sorts paths by path_name. */
+void list_sort_by_name(struct list *paths);
 /* The part after the last slash. */
 const char *path_name(const char *path);
 /* As `mkdir -p`. */

@@ -1,6 +1,7 @@
 #include "objects/programs/systemctl/systemd_generator.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/programs/systemctl/boot_files.h"
@@ -13,10 +14,9 @@
 static const char *const masked[] = {
     /* The console is the node's log, and no terminal. */
     "console-getty.service", "getty@.service", "getty-static.service",
-    /* There are no modules, disks or settings of a kernel. */
-    "modprobe@.service", "systemd-modules-load.service", "systemd-sysctl.service",
-    "systemd-remount-fs.service", "systemd-journald-audit.socket", "e2scrub_reap.service",
-    "e2scrub_all.timer",
+    /* There are no modules or disks. */
+    "modprobe@.service", "systemd-modules-load.service", "systemd-remount-fs.service",
+    "systemd-journald-audit.socket", "e2scrub_reap.service", "e2scrub_all.timer",
     /* The world configures its network itself. */
     "systemd-networkd.service", "systemd-networkd.socket", "systemd-networkd-wait-online.service",
     "networking.service",
@@ -28,6 +28,13 @@ static const char *const files[][2] = {
      "# A world has no user namespaces.\n[Service]\nPrivateUsers=no\n"},
     {"systemd-.service.d/00-eidolon-watchdog.conf",
      "# Each ping would wake an idle world.\n[Service]\nWatchdogSec=0\n"},
+    {"systemd-sysctl.service.d/00-eidolon-refused.conf",
+     "# A refused setting is logged, and is no failure. Releases before 252 lack --strict.\n"
+     "[Service]\nExecStart=\nExecStart=-/bin/sh -c 'PATH=/lib/systemd:/usr/lib/systemd; "
+     "systemd-sysctl --strict || SYSTEMD_LOG_LEVEL=crit systemd-sysctl'\n"
+     "# The journal cannot tell the unit of a datagram whose sender has exited.\n"
+     "Environment=SYSTEMD_LOG_TARGET=console\nSyslogLevel=warning\n"
+     "SyslogIdentifier=systemd-sysctl\n"},
     {WATCHER, "[Unit]\nDescription=List of failed units for `eidolon status`\n"
               "DefaultDependencies=no\nIgnoreOnIsolate=yes\nStartLimitIntervalSec=0\n"
               "Conflicts=shutdown.target\nBefore=shutdown.target\n"
@@ -105,12 +112,28 @@ static void write_restarts(const char *output)
 
 /* --- The generators --------------------------------------------------------------------------- */
 
+/* From this release on, systemd mounts credentials only by fsopen(2), which a world lacks. */
+static bool needs_fsopen(void)
+{
+    static const char *const directories[] = {"/usr/lib/*", "/usr/lib", "/usr/lib64"};
+    static const char stem[] = "libsystemd-shared-";
+    for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
+        const struct list paths = list_of_paths(text_of("%s/systemd/%s*", directories[i], stem));
+        if (paths.count > 0)
+            return strtoul(path_name(paths.items[paths.count - 1]) + strlen(stem), NULL, 10) >= 259;
+    }
+    return false;
+}
+
 int generator_write_units(const char *normal, const char *late)
 {
     for (size_t i = 0; i < sizeof masked / sizeof *masked; i++)
         boot_files_link(text_of("%s/%s", normal, masked[i]), "/dev/null");
     for (size_t i = 0; i < sizeof files / sizeof *files; i++)
         boot_files_write(text_of("%s/%s", normal, files[i][0]), files[i][1]);
+    if (needs_fsopen())
+        boot_files_write(text_of("%s/systemd-.service.d/00-eidolon-credentials.conf", normal),
+                         "# A world has no fsopen(2).\n[Service]\nImportCredential=\n");
     boot_files_link(text_of("%s/sysinit.target.wants/" WATCHER, normal), "../" WATCHER);
     write_restarts(late);
     return 0;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/systemd_ignored.h"
 #include "objects/world/services/places.h"
 
 #define UNIT_PATH "/org/freedesktop/systemd1/unit/"
@@ -71,6 +72,7 @@ static void take_string(const char *text)
         stream.expected = EXPECT_NAME;
         if (strcmp(stream.unit, stream.counted) == 0 && strchr(stream.unit, '/') == NULL)
             write_record(text);
+        systemd_ignored_note(stream.unit, text);
     } else if (strncmp(text, UNIT_PATH, strlen(UNIT_PATH)) == 0) {
         decode_unit(text + strlen(UNIT_PATH));
     } else if (strcmp(text, "NRestarts") == 0) {

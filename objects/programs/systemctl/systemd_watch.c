@@ -2,15 +2,18 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "objects/programs/systemctl/pool.h"
 #include "objects/programs/systemctl/systemd.h"
+#include "objects/programs/systemctl/systemd_ignored.h"
 #include "objects/programs/systemctl/systemd_restarts.h"
 #include "objects/world/services/places.h"
 
@@ -44,6 +47,15 @@ static void write_list(void)
         close(file);
 }
 
+/* Returns as read(2). */
+static ssize_t read_bus(int bus, int watches, char *buffer, size_t bytes)
+{
+    struct pollfd files[] = {{.fd = bus, .events = POLLIN}, {.fd = watches, .events = POLLIN}};
+    while (poll(files, 2, -1) > 0 && files[0].revents == 0)
+        systemd_ignored_note_all(watches);
+    return read(bus, buffer, bytes);
+}
+
 int systemd_watch(void)
 {
     enum { OVERLAP = sizeof PROPERTY - 2 }; /* the name may lie across two reads */
@@ -54,8 +66,11 @@ int systemd_watch(void)
         write(bus, GREETING, sizeof GREETING - 1) < 0)
         return complain("cannot connect to systemd: %s", strerror(errno));
     (void)signal(SIGTERM, end);
+    const int watches = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    systemd_ignored_note_all(watches);
     ssize_t got;
-    for (bool is_first = true; (got = read(bus, buffer + OVERLAP, sizeof buffer - OVERLAP)) > 0;
+    for (bool is_first = true;
+         (got = read_bus(bus, watches, buffer + OVERLAP, sizeof buffer - OVERLAP)) > 0;
          is_first = false) {
         systemd_restarts_take(buffer + OVERLAP, (size_t)got);
         if (is_first || memmem(buffer, OVERLAP + (size_t)got, PROPERTY, strlen(PROPERTY)) != NULL)

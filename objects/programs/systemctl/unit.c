@@ -18,9 +18,15 @@
 #define SCRIPTS "/etc/init.d/"
 
 /* The first that has a name counts. */
-static const char *const search_path[] = {SERVICES_UNITS,        SERVICES_RUNTIME_UNITS,
-                                          UNIT_GENERATED,        "/usr/local/lib/systemd/system",
-                                          "/lib/systemd/system", "/usr/lib/systemd/system"};
+static const char *const search_path[] = {UNIT_PROPERTIES,
+                                          UNIT_RUNTIME_PROPERTIES,
+                                          UNIT_TRANSIENT,
+                                          SERVICES_UNITS,
+                                          SERVICES_RUNTIME_UNITS,
+                                          UNIT_GENERATED,
+                                          "/usr/local/lib/systemd/system",
+                                          "/lib/systemd/system",
+                                          "/usr/lib/systemd/system"};
 #define DIRECTORIES (sizeof search_path / sizeof *search_path)
 
 /* --- Names ------------------------------------------------------------------------------------ */
@@ -153,11 +159,6 @@ static const char *name_drop_in_directories(const struct unit *unit, struct list
     return fault;
 }
 
-static int compare_file_names(const void *one, const void *other)
-{
-    return strcmp(path_name(*(char *const *)one), path_name(*(char *const *)other));
-}
-
 /* Of several with one file name the first counts. Those of the type yield to all others. */
 static const char *read_drop_ins(struct unit *unit)
 {
@@ -174,8 +175,7 @@ static const char *read_drop_ins(struct unit *unit)
         for (; known < names.count; known++)
             list_add(&paths, text_of("%s/%s", directory, names.items[known]));
     }
-    if (paths.count > 0)
-        qsort(paths.items, paths.count, sizeof *paths.items, compare_file_names);
+    list_sort_by_name(&paths);
     for (size_t i = 0; i < paths.count && fault == NULL; i++)
         fault = unit_syntax_read(unit, paths.items[i]);
     return fault;
@@ -261,7 +261,7 @@ struct unit unit_read(const char *name)
         take_script(&unit);
     else
         unit.fault = read_main_file(&unit, path);
-    if (unit.fault == NULL && unit.load == UNIT_LOADED)
+    if (unit.fault == NULL && (unit.load == UNIT_LOADED || text_ends(name, ".slice")))
         unit.fault = read_drop_ins(&unit);
     if (unit.fault == NULL && unit.load == UNIT_LOADED && unit_is_service(&unit))
         unit.fault = check_service(&unit);

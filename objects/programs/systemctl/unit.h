@@ -8,6 +8,10 @@
 
 #define UNIT_TYPES "service target timer socket path mount automount swap device slice scope"
 #define UNIT_GENERATED "/run/systemd/generator"
+/* Where systemd stores what `systemctl set-property` and `systemd-run` tell it. */
+#define UNIT_PROPERTIES "/etc/systemd/system.control"
+#define UNIT_RUNTIME_PROPERTIES "/run/systemd/system.control"
+#define UNIT_TRANSIENT "/run/systemd/transient"
 
 enum unit_load { UNIT_LOADED, UNIT_NOT_FOUND, UNIT_MASKED, UNIT_BAD };
 

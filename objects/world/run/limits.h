@@ -6,9 +6,10 @@
 
 #include "objects/core/limits.h"
 
-#define PORT_RUNS_MAX (VIEWERS_MAX + SESSIONS_MAX + 80) /* clients', sessions' and detached */
-#define PORT_WORDS_MAX 4096u                            /* arguments and variables of a program */
-#define PORT_PIECE_BYTES 4096u                          /* output per frame */
+#define PORT_RUNS_MAX THREADS_PROGRAM_MAX /* clients', sessions' and detached */
+#define PORT_RUNS_STATIC 160u             /* further ones are on the heap */
+#define PORT_WORDS_MAX 4096u              /* arguments and variables of a program */
+#define PORT_PIECE_BYTES 4096u            /* output per frame */
 /* Input requested at a time. It fits an empty pipe, so a signal never queues behind input. */
 #define PORT_INPUT_BYTES 16384u
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
+#include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"
@@ -36,11 +37,46 @@ struct run {
     uint64_t reserved[3];
 };
 
-static struct run runs[PORT_RUNS_MAX];
+static struct run runs[PORT_RUNS_STATIC];
+STATE_VARIABLE(struct run * [PORT_RUNS_MAX - PORT_RUNS_STATIC], added_runs); /* never freed */
 static unsigned runs_used; /* no run stands behind so many */
 static bool runs_are_due;
 
-#define RUNS_END (runs + PORT_RUNS_MAX)
+/* NULL: it was never allocated. */
+static struct run *run_at(unsigned index)
+{
+    return index < PORT_RUNS_STATIC ? &runs[index] : STATE(added_runs)[index - PORT_RUNS_STATIC];
+}
+
+/* NULL: there are too many, or no memory. */
+static struct run *take_free_run(void)
+{
+    for (unsigned index = 0; index < runs_used; index++) {
+        if (!run_at(index)->used)
+            return run_at(index);
+    }
+    if (runs_used == PORT_RUNS_MAX)
+        return NULL;
+    if (run_at(runs_used) == NULL)
+        STATE(added_runs)[runs_used - PORT_RUNS_STATIC] = calloc(1, sizeof(struct run));
+    return run_at(runs_used) == NULL ? NULL : run_at(runs_used++);
+}
+
+struct table_use table_use_runs(void)
+{
+    unsigned count = 0;
+    for (unsigned index = 0; index < runs_used; index++)
+        count += run_at(index)->used;
+    return (struct table_use){count, PORT_RUNS_MAX};
+}
+
+unsigned runs_count_of(uint32_t user)
+{
+    unsigned count = 0;
+    for (unsigned index = 0; index < runs_used; index++)
+        count += run_at(index)->user == user;
+    return count;
+}
 
 /* --- Ends ------------------------------------------------------------------------------------- */
 
@@ -63,7 +99,7 @@ static void forget(struct run *run)
         terminal_leave(run->terminal);
     free(run->launch_request);
     *run = (struct run){.used = false};
-    while (runs_used > 0 && !runs[runs_used - 1].used)
+    while (runs_used > 0 && !run_at(runs_used - 1)->used)
         runs_used--;
 }
 
@@ -157,10 +193,8 @@ GATE(160, run_thread);
 struct run *run_begin(const struct run_handler *handler, void *client, char *launch_request,
                       size_t bytes)
 {
-    struct run *run = runs;
-    while (run < RUNS_END && run->used)
-        run++;
-    if (run == RUNS_END) {
+    struct run *run = take_free_run();
+    if (run == NULL) {
         free(launch_request);
         return NULL;
     }
@@ -169,8 +203,6 @@ struct run *run_begin(const struct run_handler *handler, void *client, char *lau
                         .client = client,
                         .launch_request = launch_request,
                         .request_bytes = bytes};
-    if (run >= runs + runs_used)
-        runs_used = (unsigned)(run - runs) + 1;
     runs_are_due = true;
     run->stays = request_has(launch_request, bytes, 'k');
     if (open_files(run))
@@ -226,8 +258,10 @@ static void signal_group(struct run *run, int number, uint64_t sender)
          process = processes_next(process)) {
         const uint32_t *users = process->cred.uids;
         if (process->pgid == first->pgid &&
-            (sender == 0 || sender == users[REAL] || sender == users[SAVED]))
+            (sender == 0 || sender == users[REAL] || sender == users[SAVED])) {
+            signals_note_group(process, number);
             signal_send(process, NULL, number);
+        }
     }
 }
 
@@ -312,7 +346,8 @@ void runs_poll(bool may_start)
 {
     if (runs_are_due)
         runs_are_due = false;
-    for (struct run *run = runs; run < runs + runs_used; run++) {
+    for (unsigned index = 0; index < runs_used; index++) {
+        struct run *run = run_at(index);
         if (!run->used || run->thread != NULL || (run->launch_request != NULL && !may_start))
             continue;
         if (run->launch_request != NULL) /* no thread: many begin at once, and each is quick */
@@ -325,6 +360,11 @@ void runs_poll(bool may_start)
 void runs_note_due(void)
 {
     runs_are_due = true;
+}
+
+bool runs_are_many(void)
+{
+    return runs_used > VIEWERS_MAX;
 }
 
 bool runs_poll_is_due(void)

@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "objects/linux/lib/table_use.h"
+
 struct run;
 struct terminal;
 
@@ -37,6 +39,7 @@ struct run_handler {
  *   u USER         run with this user's ids, groups and home; default: root
  *   l              instead of arguments: the user's login shell
  *   c COMMAND      instead of arguments: a command for that shell
+ *   p              with l or c, except for root: in a PAM session, if the system has runuser
  *   d DIRECTORY    working directory; default: the home directory, or /
  *   t COLSxROWS    allocate a terminal of this size
  *   n NAME         a variable that names that terminal
@@ -66,10 +69,17 @@ void run_resize(struct run *run, unsigned columns, unsigned rows);
 /* Call when the client disconnects. */
 void run_leave(struct run *run);
 
-/* Forward all output, in each scheduler round. New programs wait until `may_start` is true. */
+/* How many runs there are, and their limit. */
+struct table_use table_use_runs(void);
+/* How many of them have started as this ordinary user. */
+unsigned runs_count_of(uint32_t user);
+
+/* Forward all output; it looks at every run. New programs wait until `may_start` is true. */
 void runs_poll(bool may_start);
 /* Requests another scheduler round, because a client accepts output again. */
 void runs_note_due(void);
 bool runs_poll_is_due(void);
+/* Whether runs_poll looks at more than VIEWERS_MAX runs. */
+bool runs_are_many(void);
 
 #endif

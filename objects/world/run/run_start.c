@@ -16,7 +16,9 @@
 #include "objects/world/run/limits.h"
 #include "objects/world/run/users.h"
 #include "objects/world/services/environment.h"
+#include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
+#include "objects/world/services/program.h"
 #include "objects/world/services/utmp.h"
 
 enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
@@ -34,6 +36,7 @@ struct launch_request {
     const char *dir;
     char *of_system; /* its variables, from malloc */
     struct user user;
+    bool wants_session;
     char shell_option[3];
     char own[OWN][PORT_USER_PATH_BYTES_MAX + 16], shell_name[PORT_USER_PATH_BYTES_MAX + 1];
 };
@@ -141,6 +144,8 @@ static bool read_request(const char *text, const char *end, const struct inode *
             set(launch_request->environment, &variables, at + 1);
         else if (*at == 'd')
             launch_request->dir = at + 1;
+        else if (*at == 'p')
+            launch_request->wants_session = true;
         else if (*at == 'l' || *at == 'c')
             shell = at;
         else if (*at == 'n' && terminal != NULL && inode_path(terminal, path, sizeof path) > 0)
@@ -243,6 +248,29 @@ static bool give_files(struct process *process, struct file *const files[3])
     return given;
 }
 
+/* Root's logins do not depend on PAM, so that they can repair it. */
+static bool needs_session(const struct launch_request *launch_request)
+{
+    return launch_request->wants_session && launch_request->user.id != 0 &&
+           launch_request->program == launch_request->user.shell &&
+           own_inode("/etc/pam.d/runuser-l", true) != NULL &&
+           (own_inode(SERVICES_RUNUSER, true) != NULL ||
+            own_inode("/usr" SERVICES_RUNUSER, true) != NULL) &&
+           (program_is_current() || program_upgrade());
+}
+
+/* It begins like a set-user-ID program, and executes the shell (systemctl/login_session.h). */
+static int64_t load_login(struct process *process, const struct launch_request *launch_request,
+                          const char *shell, struct registers *begins)
+{
+    const char *const *words = launch_request->arguments;
+    const char *const arguments[] = {
+        SERVICES_LOGIN, launch_request->user.name, shell, words[0], words[1], words[2], NULL};
+    process->cred.uids[EFFECTIVE] = 0;
+    return exec_load(process, NULL, SERVICES_PROGRAM, arguments, launch_request->environment,
+                     begins);
+}
+
 static int64_t load(struct process *process, const struct launch_request *launch_request,
                     int *status)
 {
@@ -259,8 +287,10 @@ static int64_t load(struct process *process, const struct launch_request *launch
     if (!find_on_path(process->cwd.inode, launch_request, path))
         return -ENOENT;
     *status = NOT_RUN;
-    int64_t error = exec_load(process, NULL, path, launch_request->arguments,
-                              launch_request->environment, &begins);
+    int64_t error = needs_session(launch_request)
+                        ? load_login(process, launch_request, path, &begins)
+                        : exec_load(process, NULL, path, launch_request->arguments,
+                                    launch_request->environment, &begins);
     return error == 0 && task_new(process, &begins) == NULL ? -EAGAIN : error;
 }
 

@@ -162,8 +162,10 @@ static void signal_groups(const struct program *program, int number)
 {
     for (struct process *process = processes_next(NULL); process != NULL;
          process = processes_next(process)) {
-        if (process->pgid == program->groups[0] || process->pgid == program->groups[1])
+        if (process->pgid == program->groups[0] || process->pgid == program->groups[1]) {
+            signals_note_group(process, number);
             signal_send(process, NULL, number);
+        }
     }
 }
 

@@ -115,7 +115,7 @@ static bool is_other_program(const char *path)
 void program_prepare_boot(bool for_systemd)
 {
     const struct inode *old = own_inode(SERVICES_PROGRAM, false);
-    if (!own_has_content(old, systemctl_image, image_bytes()))
+    if (!program_is_current())
         (void)install(old != NULL && !is_of_a_release(old));
     own_remove(SYSTEMD_SOCKET);
     offer_object_tools();
@@ -153,12 +153,17 @@ static unsigned mark_supervisors(void)
     return count;
 }
 
+bool program_is_current(void)
+{
+    return own_has_content(own_inode(SERVICES_PROGRAM, false), systemctl_image, image_bytes());
+}
+
 bool program_upgrade(void)
 {
     offer_object_tools();
-    const struct inode *old = own_inode(SERVICES_PROGRAM, false);
-    if (own_has_content(old, systemctl_image, image_bytes()))
+    if (program_is_current())
         return true;
+    const struct inode *old = own_inode(SERVICES_PROGRAM, false);
     bool is_users = old != NULL && !is_of_a_release(old);
     if (!install(is_users)) {
         console_log(SERVICES_PROGRAM " cannot be replaced: there is no room, or a directory or a "

@@ -9,7 +9,7 @@
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
 
-enum { USER_PROCESS = 7, DEAD_PROCESS = 8 };
+enum { LOGIN_PROCESS = 6, USER_PROCESS = 7, DEAD_PROCESS = 8 };
 
 struct utmp {
     int16_t type, padding;
@@ -83,7 +83,8 @@ void utmp_log_out(int process)
     const struct inode *file = file_at(SERVICES_UTMP);
     struct utmp record;
     for (uint64_t index = 0; read_record(file, index, &record); index++) {
-        if (record.type != USER_PROCESS || record.process != process)
+        if ((record.type != USER_PROCESS && record.type != LOGIN_PROCESS) ||
+            record.process != process)
             continue;
         record.type = DEAD_PROCESS;
         memset(record.user, 0, sizeof record.user);

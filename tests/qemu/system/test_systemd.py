@@ -167,6 +167,41 @@ class Systemd(lab.TestCase):
         self.assertIn("Connection refused", said)
         self.assertEqual(self.sh("hostnamectl --transient"), self.sh("uname -n"))
 
+    def login(self, command):
+        config = os.path.join(self.folder(), "ssh")
+        with open(config, "w") as file:
+            file.write(self.debian.command("ssh", "--config"))
+        return subprocess.run(["ssh", "-F", config, "ann@eidolon", command], text=True, check=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              timeout=DEADLINE_S).stdout.split()
+
+    def await_warning(self, unit, text):
+        wait_until(lambda: text in self.sh(f"journalctl -p warning -u {unit}"), text, pause_s=1)
+
+    def test_a_login_has_its_limits_its_slice_and_its_own_manager(self):
+        self.sh("useradd -mu 2000 ann; echo 'ann hard nproc 50' >/etc/security/limits.d/ann.conf; "
+                "systemctl set-property user-2000.slice TasksMax=77 CPUQuota=10%")
+        self.assertEqual(
+            self.login("ulimit -Hp; cat /sys/fs/cgroup$(cut -d: -f3 /proc/$$/cgroup)/../pids.max; "
+                       "echo $XDG_RUNTIME_DIR; systemctl --user is-system-running --wait"),
+            ["50", "77", "/run/user/2000", "running"])
+        self.await_warning("user-2000.slice", "no effect in an Eidolon world: CPUQuota=")
+
+    def test_a_setting_without_effect_is_named_in_the_journal_of_its_unit(self):
+        self.sh("systemd-run -u idle -p CPUWeight=1 -p IPAddressDeny=any -p TasksMax=9 sleep 1d")
+        self.addCleanup(self.sh, "systemctl stop idle")
+        self.await_warning("idle", "world: CPUWeight=, IPAddressDeny=")
+        self.sh("systemctl set-property --runtime nginx MemoryHigh=1G")
+        self.await_warning("nginx", "world: MemoryHigh=")
+
+    def test_sysctl_d_applies_and_a_refused_key_is_logged_without_a_failure(self):
+        self.assertEqual(self.sh("sysctl -n fs.protected_regular"), "2")  # Debian's, at the boot
+        self.sh("printf 'net.ipv4.ip_forward=1\\nvm.max_map_count=262144' >/etc/sysctl.d/a.conf; "
+                "late=$(pidof systemd-journald); kill -STOP $late; "
+                "systemctl restart systemd-sysctl; kill -CONT $late")
+        self.assertEqual(self.sh("sysctl -n vm.max_map_count"), "262144")
+        self.await_warning("systemd-sysctl", "ip_forward")
+
     def test_a_timer_rotates_the_logs(self):
         log = "/var/log/nginx/access.log"
         self.sh(f"""set -e; systemctl is-active logrotate.timer; echo line >>{log}
