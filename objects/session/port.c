@@ -5,6 +5,7 @@
 
 #include <stdalign.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <lwip/pbuf.h>
@@ -14,6 +15,7 @@
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
+#include "objects/core/state.h"
 #include "objects/network/chain.h"
 #include "objects/network/window.h"
 #include "objects/session/words.h"
@@ -28,7 +30,7 @@ struct connection {
     bool provisional;    /* no first line came in time: one may still follow */
     bool peer_closed;    /* nothing more will arrive */
     bool closing;        /* to be closed when what is queued has been handed to TCP */
-    bool kept;
+    bool unused;
     uint64_t
         heard_ns; /* when something last came from the peer: input, or that it has taken output */
     uint64_t deadline_ns; /* ABI_NEVER: none */
@@ -36,7 +38,15 @@ struct connection {
     alignas(16) unsigned char state[PORT_STATE_BYTES];
 };
 
+/* A connection beyond the static ones. It is reused, and never freed. */
+struct added_connection {
+    struct connection connection;
+    struct added_connection *next;
+    uint64_t reserved;
+};
+
 static struct connection connections[VIEWERS_MAX];
+STATE_VARIABLE(struct added_connection *, added_connections);
 static bool work_waits; /* somebody to close */
 static bool starved;    /* TCP had no memory for output: to be tried again */
 
@@ -45,7 +55,14 @@ static_assert(SESSION_REPLAY_BYTES + FAILURES_SESSION_MAX * (FAILURE_BYTES_MAX +
                   TCP_SND_BUF,
               "all that port_sessions.c reports of a session fits");
 
-#define CONNECTIONS_END (connections + VIEWERS_MAX)
+/* The connection after `previous`, in use or free. NULL: there is none. */
+static struct connection *next_connection(struct connection *previous)
+{
+    if ((uintptr_t)previous - (uintptr_t)connections >= sizeof connections)
+        return (struct connection *)((struct added_connection *)previous)->next;
+    return previous + 1 < connections + VIEWERS_MAX ? previous + 1
+                                                    : (struct connection *)STATE(added_connections);
+}
 
 /* --- Services --------------------------------------------------------------------------------- */
 
@@ -74,8 +91,7 @@ void *connection_state(struct connection *connection)
 
 struct connection *connection_of_state(const void *state)
 {
-    return &connections[((size_t)((const char *)state - (const char *)connections)) /
-                        sizeof connections[0]];
+    return (struct connection *)((uintptr_t)state - offsetof(struct connection, state));
 }
 
 size_t connection_peek(const struct connection *connection, size_t from, void *buffer, size_t bytes)
@@ -188,7 +204,6 @@ static void leave_service(struct connection *connection)
         service_of(connection)->gone(connection);
     connection->service = 0;
     memset(connection->state, 0, sizeof connection->state);
-    connection->kept = false;
     connection->deadline_ns = ABI_NEVER;
 }
 
@@ -228,9 +243,64 @@ void connection_refuse(struct connection *connection, const char *sentence)
     connection_close(connection);
 }
 
-void connection_keep(struct connection *connection, bool keep)
+/* --- Bounds ----------------------------------------------------------------------------------- */
+
+unsigned port_clients_max(void)
 {
-    connection->kept = keep;
+    const uint64_t count = abi_info()->memory_bytes / PORT_WORLD_BYTES_PER_CLIENT;
+    return (unsigned)LWIP_MAX(VIEWERS_MAX, LWIP_MIN(count, PORT_CLIENTS_MAX));
+}
+
+bool port_has_grown(void)
+{
+    return STATE(added_connections) != NULL;
+}
+
+static bool is_expendable(struct connection *connection)
+{
+    const struct port_service *service = service_of(connection);
+    return service == NULL || connection->closing ||
+           (service->is_expendable != NULL && service->is_expendable(connection));
+}
+
+static bool is_at_port(const struct connection *connection, unsigned port)
+{
+    return connection->tcp != NULL && connection->tcp->local_port == port;
+}
+
+bool connection_exceeds_bound(const struct connection *connection)
+{
+    unsigned count = 0;
+    for (struct connection *other = connections; other != NULL; other = next_connection(other)) {
+        count += other != connection && is_at_port(other, connection->tcp->local_port) &&
+                 !is_expendable(other);
+    }
+    return count >= port_clients_max();
+}
+
+static bool is_evicted_before(const struct connection *connection, const struct connection *other)
+{
+    if (connection->peer_closed != other->peer_closed)
+        return connection->peer_closed;
+    return connection->heard_ns < other->heard_ns;
+}
+
+/* Makes room for another expendable connection at the port. */
+static void bound_expendable(unsigned port)
+{
+    struct connection *victim = NULL;
+    unsigned count = 0;
+    for (struct connection *at = connections; at != NULL; at = next_connection(at)) {
+        if (!is_at_port(at, port) || !is_expendable(at))
+            continue;
+        count++;
+        if (victim == NULL || is_evicted_before(at, victim))
+            victim = at;
+    }
+    if (victim == NULL || count < port_clients_max())
+        return;
+    say(victim, "too many clients connect at once, and this one was idle longest");
+    close_now(victim);
 }
 
 /* --- The first line --------------------------------------------------------------------------- */
@@ -255,7 +325,10 @@ void connection_hand_over(struct connection *connection, const struct port_servi
 {
     leave_service(connection);
     connection->service = number_of(service);
-    service->begin(connection, words);
+    if (service->word != NULL && connection_exceeds_bound(connection))
+        connection_refuse(connection, PORT_IS_FULL);
+    else
+        service->begin(connection, words);
 }
 
 /* Any web page can make its reader's browser send a request here, and a session would run the lines
@@ -392,48 +465,19 @@ GATE(022, port_lost);
 
 /* --- New connections -------------------------------------------------------------------------- */
 
-/* Does it give way to a new one rather than `other`? Those that their service keeps come last; before,
- * those whose peer has closed its side, whatever they wait for; then those of which nothing was heard
- * for longest. */
-static bool gives_way_before(const struct connection *connection, const struct connection *other)
-{
-    if (other == NULL || connection->kept != other->kept)
-        return other == NULL || other->kept;
-    if (connection->peer_closed != other->peer_closed)
-        return connection->peer_closed;
-    return connection->heard_ns < other->heard_ns;
-}
-
-/* The connection that gives way, of the service (NULL: of any); NULL: there is none. It is free. */
-static struct connection *make_room(const struct port_service *service,
-                                    const struct connection *but)
-{
-    struct connection *leaving = NULL;
-    for (struct connection *connection = connections; connection < CONNECTIONS_END; connection++) {
-        if (connection->tcp != NULL && connection != but &&
-            (service == NULL || service_of(connection) == service) &&
-            gives_way_before(connection, leaving))
-            leaving = connection;
-    }
-    if (leaving == NULL)
-        return NULL;
-    say(leaving, "all connections are taken, and this one was idle longest");
-    close_now(leaving);
-    return leaving;
-}
-
-bool port_make_room(const struct port_service *service, const struct connection *but)
-{
-    return make_room(service, but) != NULL;
-}
-
-/* A place for a new connection. When all are taken one gives way. */
+/* A free connection. NULL: there is no memory. */
 static struct connection *find_place(void)
 {
-    struct connection *place = connections;
-    while (place < CONNECTIONS_END && place->tcp != NULL)
-        place++;
-    return place < CONNECTIONS_END ? place : make_room(NULL, NULL);
+    for (struct connection *at = connections; at != NULL; at = next_connection(at)) {
+        if (at->tcp == NULL)
+            return at;
+    }
+    struct added_connection *added = calloc(1, sizeof *added);
+    if (added == NULL)
+        return NULL;
+    added->next = STATE(added_connections);
+    STATE(added_connections) = added;
+    return &added->connection;
 }
 
 /* `argument`: the number of the service of all connections to this port; 0: their first line says
@@ -442,7 +486,10 @@ static err_t port_accepted(void *argument, struct tcp_pcb *tcp, err_t error)
 {
     if (error != ERR_OK || tcp == NULL)
         return ERR_VAL;
+    bound_expendable(tcp->local_port);
     struct connection *connection = find_place();
+    if (connection == NULL)
+        return ERR_MEM; /* lwIP resets it */
     connection->tcp = tcp;
     connection->heard_ns = abi_clock();
     connection_expect(connection, VIEWER_GREETING_MS);
@@ -502,7 +549,8 @@ static void notice_resume(void)
     if (resumed == resumed_seen)
         return;
     resumed_seen = resumed;
-    for (struct connection *connection = connections; connection < CONNECTIONS_END; connection++) {
+    for (struct connection *connection = connections; connection != NULL;
+         connection = next_connection(connection)) {
         if (connection->tcp != NULL && connection->deadline_ns != ABI_NEVER)
             connection->deadline_ns = abi_clock() + connection->timeout_ns;
     }
@@ -534,7 +582,8 @@ uint64_t port_poll(uint64_t now_ns)
         starved = false;
     if (work_waits)
         work_waits = false;
-    for (struct connection *connection = connections; connection < CONNECTIONS_END; connection++) {
+    for (struct connection *connection = connections; connection != NULL;
+         connection = next_connection(connection)) {
         if (connection->tcp == NULL)
             continue;
         if (now_ns >= connection->deadline_ns)

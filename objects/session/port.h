@@ -14,8 +14,11 @@
  * Each service is a struct port_service in its own file, listed in port_services; more are in
  * objects/world/port/. Input is buffered here, up to the TCP window, until the service consumes it.
  *
- * At VIEWERS_MAX connections, a new one evicts a half-closed one, or else the one idle longest.
- * Those marked by connection_keep go last. An evicted client's session or program keeps running. */
+ * A connection is *expendable* until its client has authenticated, or has sent its first line to
+ * WORLD_PORT, which only administrators reach. No other connection is ever evicted. Each port takes
+ * port_clients_max() expendable ones; a further one evicts a half-closed one, or else the one idle
+ * longest. WORLD_PORT takes as many others, and refuses a further one. Services with their own port
+ * bound theirs when they authenticate them. So no port can use up the places of another. */
 #ifndef OBJECTS_PORT_H
 #define OBJECTS_PORT_H
 
@@ -48,6 +51,8 @@ struct port_service {
     void (*gone)(struct connection *connection);
     /* Allow a large send window. connection_room can then shrink without a write. */
     bool sends_bulk;
+    /* May the connection be evicted now? NULL: never. */
+    bool (*is_expendable)(struct connection *connection);
 };
 
 /* The NULL-terminated service table, defined by the world's program. The first is the default, with
@@ -62,8 +67,12 @@ void port_open(unsigned number, const struct port_service *service);
 /* Like port_open, at any time. False: a program has bound the port, or no listener is free. */
 bool port_try_open(unsigned number, const struct port_service *service);
 
-/* Evict one connection of the service, other than `but`. False: there is none. */
-bool port_make_room(const struct port_service *service, const struct connection *but);
+/* The bound on one kind of clients: one for each PORT_WORLD_BYTES_PER_CLIENT of the world's size,
+ * between VIEWERS_MAX and PORT_CLIENTS_MAX. */
+unsigned port_clients_max(void);
+
+/* Have there ever been more than VIEWERS_MAX connections? */
+bool port_has_grown(void);
 
 /* Handle timeouts and deferred closes. Returns the time of the next poll. */
 uint64_t port_poll(uint64_t now_ns);
@@ -111,7 +120,8 @@ void connection_refuse(struct connection *connection, const char *sentence);
 /* Call `expired` after `ms` without input (0: cancel). The timeout restarts when the world resumes
  * after a pause. */
 void connection_expect(struct connection *connection, uint64_t ms);
-/* With `keep`, evict this connection only after the others, however long it is idle. */
-void connection_keep(struct connection *connection, bool keep);
+/* Does its port have port_clients_max() other connections that are not expendable? */
+bool connection_exceeds_bound(const struct connection *connection);
+#define PORT_IS_FULL "too many clients are connected; close one, or raise the world's --size"
 
 #endif

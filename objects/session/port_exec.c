@@ -129,10 +129,8 @@ static void take_source(struct connection *connection, struct exec *exec)
         bytes =
             connection_peek(connection, 0, piece, missing < sizeof piece ? missing : sizeof piece);
         connection_take(connection, bytes);
-        if (bytes == missing) {
+        if (bytes == missing)
             connection_expect(connection, 0);
-            connection_keep(connection, true);
-        }
         exec_feed(exec, piece, bytes);
     } while (bytes > 0 && bytes < missing);
 }

@@ -215,7 +215,6 @@ static void end(struct connection *connection, struct session *session)
     struct request *request = connection_state(connection);
     request->ending = session_thread(session)->number;
     request->deadline_ns = abi_clock() + SESSION_END_MS * NS_PER_MS;
-    connection_keep(connection, true);
     go_on_ending(connection);
 }
 

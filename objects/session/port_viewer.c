@@ -123,6 +123,12 @@ static void gone(struct connection *connection)
     viewer_detach(connection_state(connection));
 }
 
+/* A half-closed viewer may have gone, which shows only when its session prints. */
+static bool is_expendable(struct connection *connection)
+{
+    return connection_peer_closed(connection);
+}
+
 /* --- First lines ------------------------------------------------------------------------------ */
 
 /* NAME [COLSxROWS] */
@@ -181,10 +187,12 @@ const struct port_service port_session = {.word = "session",
                                           .begin = session_begin,
                                           .arrived = arrived,
                                           .writable = writable,
-                                          .gone = gone};
+                                          .gone = gone,
+                                          .is_expendable = is_expendable};
 const struct port_service port_terminal = {.word = "terminal",
                                            .matches = terminal_matches,
                                            .begin = terminal_begin,
                                            .arrived = arrived,
                                            .writable = writable,
-                                           .gone = gone};
+                                           .gone = gone,
+                                           .is_expendable = is_expendable};

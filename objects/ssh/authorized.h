@@ -15,6 +15,12 @@ struct ssh_grant;
 bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes,
                     struct ssh_grant *grant);
 
+/* Return the ID of a user whom authorized_key has just accepted. */
+uint32_t authorized_user_id(const char *user);
+
+/* May an ordinary user's login take memory? The last of it is for root's. */
+bool authorized_has_memory(void);
+
 /* Banner for clients without an accepted key: explains where to install one. */
 extern const char authorized_how[];
 

@@ -53,7 +53,6 @@ static void forget(struct ssh_channel *channel)
 {
     struct command *command = ssh_channel_state(channel);
     command->exec = NULL;
-    port_ssh_keep(channel, false);
 }
 
 static bool ended(void *client, int status)
@@ -101,7 +100,6 @@ static void begin(struct ssh_channel *channel, const char *text, size_t bytes)
         ssh_channel_refuse(channel, refusal);
         return;
     }
-    port_ssh_keep(channel, true);
     exec_feed(command->exec, text, bytes);
 }
 

@@ -1,8 +1,11 @@
 #include "objects/ssh/port_ssh.h"
 
 #include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "objects/core/abi_calls.h"
+#include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/core/limits.h"
 #include "objects/session/port.h"
@@ -12,6 +15,7 @@
 
 #define NS_PER_MS 1000000ull
 #define PIECE_BYTES 1536u
+#define NO_MEMORY "the world has no memory left for another client of ssh"
 
 /* A connection's state. */
 struct client {
@@ -19,14 +23,22 @@ struct client {
     struct client *next; /* newest last */
     uint64_t until_ns;   /* the login, or the client's own end, has to come; 0: nothing */
     uint32_t checked;    /* owner_changes() when it began, or its key was last checked */
-    unsigned programs;   /* that run for it */
-    bool due;            /* there is something to carry */
-    bool over;           /* disconnected; waiting for the client to close */
+    unsigned unused;
+    bool due;  /* there is something to carry */
+    bool over; /* disconnected; waiting for the client to close */
 };
 
-/* Behind struct client, the connection's state has a byte with this, and then the login's key. */
 enum { KEY_UNKNOWN /* older code has admitted it */, KEY_OF_ADMIN, KEY_OF_OTHER };
-static_assert(sizeof(struct client) + 1 + ABI_KEY_BYTES <= PORT_STATE_BYTES, "the key fits");
+
+/* Who has logged in. It stands behind struct client in the connection's state. */
+struct client_identity {
+    uint8_t kind;
+    uint8_t key[ABI_KEY_BYTES];
+    uint32_t user; /* 0: root or a session, or older code has admitted it */
+    uint64_t reserved[2];
+};
+
+static_assert(sizeof(struct client) + sizeof(struct client_identity) <= PORT_STATE_BYTES, "fits");
 
 static struct client *clients;
 static bool work_waits;
@@ -34,18 +46,15 @@ static volatile bool list_awaited; /* unused: the state's form has it */
 
 /* --- What the engine asks for ------------------------------------------------------------------ */
 
-static void keep_or_not(struct client *client)
+static struct client_identity *identity_of(struct client *client)
 {
-    connection_keep(connection_of_state(client), client->programs > 0);
+    return (struct client_identity *)(client + 1);
 }
 
-/* When memory is short, another client gives way: the one of which nothing was heard for longest. */
-static void *reserve(void *owner, size_t bytes, bool sure)
+static void *reserve(void *owner, size_t bytes, bool is_vital)
 {
-    void *memory = ssh_memory_take(bytes);
-    while (memory == NULL && sure && port_make_room(&port_ssh, connection_of_state(owner)))
-        memory = ssh_memory_take(bytes);
-    return memory;
+    const bool may = is_vital || identity_of(owner)->user == 0 || authorized_has_memory();
+    return may ? malloc(bytes) : NULL;
 }
 
 static void note_due(void *owner)
@@ -54,14 +63,47 @@ static void note_due(void *owner)
     work_waits = true;
 }
 
+static bool is_login(const struct client *client)
+{
+    return client->ssh != NULL && ssh_is_logged_in(client->ssh) && !ssh_is_over(client->ssh);
+}
+
+static void bound_logins(struct client *client)
+{
+    const uint32_t user = identity_of(client)->user;
+    unsigned own = 0, ordinary = 0;
+    for (struct client *other = clients; other != NULL; other = other->next) {
+        if (other != client && is_login(other)) {
+            own += identity_of(other)->user == user;
+            ordinary += identity_of(other)->user != 0;
+        }
+    }
+    if (own + (user == 0 ? own : ordinary) < 2 * port_clients_max())
+        return;
+    char sentence[PORT_SENTENCE_BYTES_MAX];
+    (void)snprintf(sentence, sizeof sentence,
+                   "too many logins: user %u has %u, and all ordinary users have %u; close one, or "
+                   "have the world's --size raised",
+                   user, own, ordinary);
+    console_log(sentence);
+    ssh_refuse(client->ssh, sentence);
+}
+
 /* If the administrators have changed during the login, the key may have been among them. */
-static void note_key(void *owner, const uint8_t *key_blob, size_t key_bytes)
+static void admit(void *owner, const uint8_t *key_blob, size_t key_bytes)
 {
     struct client *client = owner;
-    uint8_t *kind = (uint8_t *)(client + 1);
+    struct client_identity *identity = identity_of(client);
+    const char *user = ssh_user(client->ssh);
     const bool is_admin = owner_has_key(key_blob, key_bytes) || client->checked != owner_changes();
-    *kind = is_admin ? KEY_OF_ADMIN : KEY_OF_OTHER;
-    memcpy(kind + 1, key_blob + key_bytes - ABI_KEY_BYTES, ABI_KEY_BYTES); /* none is shorter */
+    identity->kind = is_admin ? KEY_OF_ADMIN : KEY_OF_OTHER;
+    /* No key is shorter. */
+    memcpy(identity->key, key_blob + key_bytes - ABI_KEY_BYTES, ABI_KEY_BYTES);
+    identity->user = user == NULL ? 0 : authorized_user_id(user);
+    if (identity->user != 0 && !authorized_has_memory())
+        ssh_refuse(client->ssh, NO_MEMORY);
+    else
+        bound_logins(client);
 }
 
 KEPT(041)
@@ -73,7 +115,7 @@ static const struct ssh_host host = {.shell = &channel_shell,
                                      .reserve = reserve,
                                      .release = ssh_memory_give,
                                      .due = note_due,
-                                     .logged_in = note_key};
+                                     .logged_in = admit};
 
 /* --- Bytes ------------------------------------------------------------------------------------ */
 
@@ -112,7 +154,6 @@ static void expect_within(struct connection *connection, struct client *client, 
 static void await_end(struct connection *connection, struct client *client)
 {
     client->over = true;
-    connection_keep(connection, false);
     expect_within(connection, client, SSH_FAREWELL_MS);
 }
 
@@ -141,10 +182,10 @@ static void end_revoked_logins(void)
     struct owner_keys keys;
     owner_read(&keys);
     for (struct client *client = clients; client != NULL; client = client->next) {
-        const uint8_t *kind = (const uint8_t *)(client + 1);
-        const uint8_t *key = *kind == KEY_UNKNOWN ? keys.admins.identity : kind + 1;
+        const struct client_identity *identity = identity_of(client);
+        const uint8_t *key = identity->kind == KEY_UNKNOWN ? keys.admins.identity : identity->key;
         client->checked = keys.admins.changes;
-        if (ssh_is_logged_in(client->ssh) && *kind != KEY_OF_OTHER &&
+        if (ssh_is_logged_in(client->ssh) && identity->kind != KEY_OF_OTHER &&
             !abi_admins_include(&keys.admins, key))
             ssh_refuse(client->ssh, "an administrator's key was revoked");
     }
@@ -170,13 +211,6 @@ void port_ssh_poll(void)
 bool port_ssh_poll_is_due(void)
 {
     return work_waits || keys_have_changed() || handlers_poll_is_due();
-}
-
-void port_ssh_keep(const struct ssh_channel *channel, bool runs)
-{
-    struct client *client = ssh_channel_owner(channel);
-    client->programs += runs ? 1u : -1u;
-    keep_or_not(client);
 }
 
 /* --- Connection callbacks --------------------------------------------------------------------- */
@@ -241,22 +275,12 @@ static void gone(struct connection *connection)
     client->ssh = NULL;
 }
 
-/* --- A new client ----------------------------------------------------------------------------- */
-
-/* Clients that do not log in must not keep others out: the one that tries longest gives way. */
-static void bound_strangers(void)
+static bool is_expendable(struct connection *connection)
 {
-    struct client *oldest = NULL;
-    unsigned strangers = 0;
-    for (struct client *client = clients; client != NULL; client = client->next) {
-        if (client->over || ssh_is_logged_in(client->ssh))
-            continue;
-        strangers++;
-        oldest = oldest == NULL ? client : oldest;
-    }
-    if (strangers >= SSH_STRANGERS_MAX)
-        ssh_refuse(oldest->ssh, "too many clients log in at once, and this one took longest");
+    return !is_login(connection_state(connection));
 }
+
+/* --- A new client ----------------------------------------------------------------------------- */
 
 /* Reject a client that has no engine state, then wait for it to close (await_end). */
 static void refuse(struct connection *connection, const char *sentence)
@@ -275,15 +299,14 @@ static void begin(struct connection *connection, struct words words)
     owner_read(&keys);
     client->checked = keys.admins.changes;
     const uint8_t *seed = sodium_is_zero(keys.host_seed, ABI_KEY_BYTES) ? NULL : keys.host_seed;
-    void *memory = seed == NULL ? NULL : reserve(client, ssh_memory_bytes(), true);
+    void *memory = seed == NULL ? NULL : malloc(ssh_memory_bytes());
     if (memory == NULL) {
         refuse(connection, seed == NULL
                                ? "this cluster has no keys for ssh yet: it gets them when it is "
                                  "stopped and started by this release of `eidolon`"
-                               : "the world has no memory left for another client of ssh");
+                               : NO_MEMORY);
         return;
     }
-    bound_strangers();
     client->ssh = ssh_begin(memory, &host, seed, client);
     struct client **link = &clients;
     while (*link != NULL)
@@ -300,7 +323,8 @@ const struct port_service port_ssh = {.begin = begin,
                                       .expired = expired,
                                       .say = say,
                                       .gone = gone,
-                                      .sends_bulk = true};
+                                      .sends_bulk = true,
+                                      .is_expendable = is_expendable};
 
 void port_ssh_init(void)
 {

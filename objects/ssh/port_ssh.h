@@ -7,9 +7,11 @@
  *   ssh -L P:screen:5900   forwards to the user's screen (objects/world/screen/ssh_viewer.c)
  *   ssh -R, ssh -A         listen in the world (objects/world/login/ssh_listeners.h)
  *
- * Connections count towards the limit of objects/session/port.h. At most SSH_STRANGERS_MAX are
- * unauthenticated, each for SSH_LOGIN_MS (sshd's MaxStartups and LoginGraceTime). The server sends
- * no SSH keepalives, so an idle connection costs nothing. */
+ * No login is evicted; one that exceeds a bound is refused. Root and the sessions together have
+ * port_clients_max() logins (objects/session/port.h), and ordinary users twice as many. A user who
+ * has as many as are still free gets no more. Until it has logged in, a client is expendable, and
+ * has SSH_LOGIN_MS (sshd's MaxStartups and LoginGraceTime). The server sends no SSH keepalives, so
+ * an idle connection costs nothing. */
 #ifndef OBJECTS_SSH_PORT_SSH_H
 #define OBJECTS_SSH_PORT_SSH_H
 
@@ -32,9 +34,6 @@ bool port_ssh_poll_is_due(void);
 extern const struct ssh_service channel_shell, channel_exec, channel_source, channel_sftp,
     channel_tcpip, channel_screen_or_tcpip;
 extern const struct ssh_listening channel_listeners;
-
-/* Record that the channel's program starts or ends. Connections with one are evicted last. */
-void port_ssh_keep(const struct ssh_channel *channel, bool runs);
 
 /* Relay the pending data of port forwards. */
 void handlers_poll(void);

@@ -79,14 +79,15 @@ struct ssh_listening {
 struct ssh_host {
     const struct ssh_service *shell, *command, *handler;
     const struct ssh_service *files; /* SFTP; may be NULL */
-    /* Allocate a channel or a temporary buffer; NULL if out of memory. `sure` allows evicting other
-     * clients; it is false for a client's additional channels. */
-    void *(*reserve)(void *owner, size_t bytes, bool sure);
+    /* Allocate a channel or a temporary buffer; NULL if out of memory. That ends the connection if
+     * `is_vital`; else only the request fails. */
+    void *(*reserve)(void *owner, size_t bytes, bool is_vital);
     void (*release)(void *memory);
     /* Called when output is pending or the connection has ended. Must only set a flag. */
     void (*due)(void *owner);
     const struct ssh_listening *listeners; /* NULL: there are no remote forwards */
-    /* Called with the public key (wire format) that has just logged in. May be NULL. */
+    /* Called with the public key (wire format) that has just logged in. It may call ssh_refuse,
+     * which the client gets instead of the success. May be NULL. */
     void (*logged_in)(void *owner, const uint8_t *key_blob, size_t key_bytes);
 };
 
@@ -127,7 +128,7 @@ const char *ssh_user(const struct ssh *ssh);
 
 /* Open a channel to the client, for a connection from `origin` to its remote forward `bound`, or to
  * its agent if `bound` is NULL. `begin` is not called: `writable` follows if the client accepts,
- * else `gone`. Returns NULL if there is no room now; never evicts a client. */
+ * else `gone`. Returns NULL if there is no room now. */
 struct ssh_channel *ssh_channel_offer(struct ssh *ssh, const struct ssh_service *service,
                                       const struct ssh_address *bound,
                                       const struct ssh_address *origin);

@@ -40,9 +40,7 @@ static struct ssh_channel *new_channel(struct ssh *ssh, unsigned number)
     while (number < SSH_CHANNELS_MAX && ssh->channels[number] != NULL)
         number++;
     struct ssh_channel *channel =
-        number == SSH_CHANNELS_MAX
-            ? NULL
-            : ssh->host->reserve(ssh->owner, sizeof *channel, number < SSH_CHANNELS_SURE);
+        number == SSH_CHANNELS_MAX ? NULL : ssh->host->reserve(ssh->owner, sizeof *channel, false);
     if (channel == NULL)
         return NULL;
     memset(channel, 0, offsetof(struct ssh_channel, input));
@@ -86,7 +84,7 @@ void channels_take_open(struct ssh *ssh, struct wire_reader *reader)
     }
     struct ssh_channel *channel = new_channel(ssh, 0);
     if (channel == NULL) {
-        refuse_open(ssh, peer, FAILURE_SHORTAGE, "too many channels are open");
+        refuse_open(ssh, peer, FAILURE_SHORTAGE, "too many channels are open, or memory is short");
         return;
     }
     channel->peer = peer;

@@ -141,6 +141,10 @@ static void begin_socket(struct connection *connection, const struct http_reques
         refuse(connection, "403 Forbidden", "No page of the desktop asks for this.");
         return;
     }
+    if (connection_exceeds_bound(connection)) {
+        refuse(connection, "503 Service Unavailable", PORT_IS_FULL);
+        return;
+    }
     connection_expect(connection, 0);
     client->socket =
         socket_begin(connection, is_admitted(request) ? handler : &handler_stranger, request);
@@ -264,12 +268,20 @@ static void gone(struct connection *connection)
         socket_forget(client->socket);
 }
 
+/* A stranger's WebSocket is closed at once. */
+static bool is_expendable(struct connection *connection)
+{
+    const struct client *client = connection_state(connection);
+    return client->socket == NULL;
+}
+
 const struct port_service port_web = {.begin = begin,
                                       .arrived = arrived,
                                       .writable = writable,
                                       .expired = connection_close,
                                       .say = say,
-                                      .gone = gone};
+                                      .gone = gone,
+                                      .is_expendable = is_expendable};
 
 bool port_web_open(void)
 {

@@ -1,6 +1,7 @@
 #include "objects/web/socket.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "objects/ssh/ssh_memory.h"
@@ -172,7 +173,7 @@ struct socket *socket_begin(struct connection *connection, const struct socket_h
                             const struct http_request *request)
 {
     size_t bytes = sizeof(struct socket) + handler->state_bytes;
-    struct socket *socket = answer(connection, request) ? ssh_memory_take(bytes) : NULL;
+    struct socket *socket = answer(connection, request) ? malloc(bytes) : NULL;
     if (socket == NULL) {
         connection_close(connection);
         return NULL;

@@ -8,6 +8,8 @@
 #include "objects/core/entropy.h"
 #include "objects/core/gates.h"
 #include "objects/core/history.h"
+#include "objects/core/limits.h"
+#include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/entry/registers.h"
@@ -97,6 +99,21 @@ static uint64_t earlier(uint64_t one_ns, uint64_t other_ns)
     return one_ns < other_ns ? one_ns : other_ns;
 }
 
+STATE_VARIABLE(uint64_t, clients_scanned_ns);
+
+/* runs_poll and port_poll look at every client. With many, that would cost more than a context
+ * switch, so a busy world does it only every PORT_SCAN_NS. */
+static bool scans_clients(uint64_t now_ns)
+{
+    if (!threads_have_runnable() || runs_poll_is_due() || port_poll_is_due() ||
+        (!port_has_grown() && !runs_are_many()))
+        return true;
+    if (now_ns - STATE(clients_scanned_ns) < PORT_SCAN_NS)
+        return false;
+    STATE(clients_scanned_ns) = now_ns;
+    return true;
+}
+
 static uint64_t poll(uint64_t now_ns)
 {
     defects_poll();
@@ -122,14 +139,17 @@ static uint64_t poll(uint64_t now_ns)
     throttle_poll(now_ns);
     network_poll(now_ns);
     uint64_t boot_due_ns = earlier(boot_poll(now_ns), crash_loops_poll(now_ns));
-    runs_poll(!boot_holds_programs());
+    const bool scans = scans_clients(now_ns);
+    if (scans)
+        runs_poll(!boot_holds_programs());
     uint64_t python_due_ns = earlier(python_poll(now_ns), servers_poll(now_ns));
     viewers_poll();
     uint64_t screens_due_ns = screens_poll(now_ns);
     port_ssh_poll();
     ssh_listeners_poll();
     python_due_ns = earlier(python_due_ns, desktop_poll(now_ns));
-    uint64_t port_due_ns = port_poll(now_ns), signals_due_ns = signals_poll(now_ns);
+    uint64_t port_due_ns = scans ? port_poll(now_ns) : STATE(clients_scanned_ns) + PORT_SCAN_NS;
+    uint64_t signals_due_ns = signals_poll(now_ns);
     uint64_t network_due_ns = network_plan(now_ns);
     uint64_t balance_due_ns = earlier(balance_poll(now_ns), load_due_ns());
     shares_poll(now_ns);

@@ -2,7 +2,8 @@
  * has seen that the world was damaged (health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
  * reboot (boot/boot.h). include/object_upgrade.h has three more. `set lend-always`: for tests,
- * sets kernel.sched_lend_always in a world without files.
+ * sets kernel.sched_lend_always in a world without files. `set open-ports-next` applies an
+ * uploaded list of open ports; `set open-ports` sends the one in effect, after `x 0`.
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "include/object_upgrade.h"
@@ -12,12 +13,14 @@
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/process/lending.h"
+#include "objects/network/firewall.h"
 #include "objects/session/port.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/servers.h"
+#include "objects/world/services/open_ports_file.h"
 
 static bool matches(struct words words)
 {
@@ -42,6 +45,10 @@ static const char *apply(struct word word)
         loss_finish_upgrade();
         return NULL;
     }
+    if (word_is(word, "open-ports"))
+        return NULL;
+    if (word_is(word, "open-ports-next"))
+        return open_ports_file_replace();
     if (word_is(word, "lend-always")) {
         (void)sysctl_write(SYSCTL_SCHED_LEND_ALWAYS, "1", 1);
         return NULL;
@@ -78,6 +85,8 @@ static void begin(struct connection *connection, struct words words)
         service_refuse(connection, refusal);
     else
         (void)connection_write_whole(connection, "x 0\n", 4);
+    if (refusal == NULL && word_is(word, "open-ports"))
+        (void)connection_write_whole(connection, firewall_list(), sizeof *firewall_list());
     connection_close(connection);
 }
 

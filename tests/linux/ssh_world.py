@@ -26,6 +26,7 @@ class SshTest(unittest.TestCase):
     """All tests of a class have one world. Its keys: `host`, `owner`, and `other`, of nobody."""
 
     more_programs = ()
+    memory_mib = 512
 
     @classmethod
     def setUpClass(cls):
@@ -36,7 +37,8 @@ class SshTest(unittest.TestCase):
                                   for name in ("host", "owner", "other"))
         files = programs("/bin/sh", *(f"/usr/bin/{name}" for name in TOOLS), *cls.more_programs)
         keys = (ssh_clients.seed_bytes(host), ssh_clients.public_bytes(owner))
-        cls.world = LinuxWorld({**files, **USERS}, ports=(22,), keys=keys)
+        cls.world = LinuxWorld({**files, **USERS}, ports=(22,), keys=keys,
+                               memory_mib=cls.memory_mib)
         cls.addClassCleanup(cls.world.stop)
         cls.as_root("mkdir -p /root /home/ann /home/bob; chown ann:ann /home/ann")
 

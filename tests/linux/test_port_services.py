@@ -49,14 +49,16 @@ class Programs(unittest.TestCase):
         self.assertEqual(Run(self.world, "true", folder="/none").end()[2], 126)
 
     def test_a_signal_reaches_the_program_and_its_children(self):
-        run = Run(self.world, "/bin/sh", "-c", "echo begun; cat; echo never", input=None)
+        """The child must run already: while dash starts one, it keeps signals from it."""
+        run = Run(self.world, "/bin/sh", "-c", "cat; echo never", input=None)
+        run.type(b"begun\n")
         run.until(b"begun\n")
         run.send("s 2\n")
         run.end()
         self.assertEqual((run.signal, run.output), (2, b"begun\n"))
 
     def test_a_signal_overtakes_input(self):
-        run = Run(self.world, "/bin/sh", "-c", "echo begun; read line; sleep 1000",
+        run = Run(self.world, "/bin/sh", "-c", "echo begun; read line; exec sleep 1000",
                   input=b"x\n" * 100000)
         run.until(b"begun\n")
         while run.input and len(run.input) == 200000:
@@ -104,8 +106,9 @@ class Programs(unittest.TestCase):
         self.assertEqual(run.status, 0)
 
     def test_a_terminals_key_interrupts(self):
-        run = Run(self.world, "/bin/sh", "-c", "echo begun; sleep 1000", size="80x24", input=None)
-        run.until(b"begun\r\n")
+        run = Run(self.world, "/bin/sh", "-c", "cat; echo never", size="80x24", input=None)
+        run.type(b"begun\r")
+        run.until(b"begun\r\nbegun\r\n")  # the terminal's echo, and cat's
         run.type(b"\x03")
         run.end()
         self.assertEqual(run.signal, 2)

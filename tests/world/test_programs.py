@@ -439,6 +439,15 @@ asyncio.run(main())
     def test_lines_that_fill_their_session_leave_room_for_lines_of_others(self):
         self.assert_lines_leave_room_for_lines_of_others("mine[%d]")
 
+    def test_a_line_without_the_memory_to_start_is_followed_by_a_prompt(self):
+        typist = self.world.session("typist")
+        typist.send("import _sessions.programs as ours; usual = ours.say_runs\n")
+        typist.expect(">>> $")
+        typist.send("def fail(text): ours.say_runs = usual; raise MemoryError\n\n")
+        typist.expect(">>> $")
+        typist.send("ours.say_runs = fail\nprint('not run')\n6 * 7\n")
+        self.assertNotIn(b"not run", typist.expect(".*MemoryError\n>>> 42\n>>> $").group(0))
+
     def test_growing_in_place_is_charged_too(self):
         hog = self.world.session("grow")
         hog.send("b = bytearray()\ntry:\n    while True: b.extend(bytes(100000))\nexcept MemoryError:\n    print('full')\n\n")

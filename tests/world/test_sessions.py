@@ -89,22 +89,20 @@ class SessionTest(WorldTest):
         busy.send(b"\x03")
         busy.expect("KeyboardInterrupt")
 
-    def test_connection_idle_longest_gives_way_when_all_are_taken(self):
+    def test_client_beyond_the_bound_is_refused_and_none_is_evicted(self):
         running = self.world.start_exec("import time; time.sleep(1000)")
-        first = self.world.session("first")
-        others = [self.world.session("first") for _ in range(44)]
-        waiting = self.world.connect(first=b"exec main 262144\n")  # it is the first to go: later it would be given up for its silence
-        idle = self.world.terminal("idle")
-        for _ in range(60):
-            first.send("1 + 1\n")
-            first.expect("2\n>>> $")
-            self.world.rest()  # all others have got that, too, and were idle less long
-            self.assertEqual(self.world.exec("'served'"), ("'served'\n", False))
-            others.append(self.world.session("later"))
-        for client in (waiting, idle):
-            self.assertIn(b"idle longest", client.read_to_end())
-        self.assertEqual(waiting.received[-4:], b"x 1\n")
+        viewers = [self.world.session("first") for _ in range(47)]
+        output, raised = self.world.exec("'served'")
+        self.assertIn("too many clients", output)
+        self.assertTrue(raised)
+        self.assertIn(b"too many clients", self.world.connect(first=b"session late\n").read_to_end())
+        viewers[0].send("1 + 1\n")
+        for viewer in viewers:
+            viewer.expect("2\n>>> $")
         self.assertFalse(running.receive(0.01) or running.ended)
+        viewers[0].socket.shutdown(1)
+        viewers[0].read_to_end()
+        self.assertEqual(self.world.exec("'served'"), ("'served'\n", False))
 
     def test_source_that_does_not_come_is_given_up(self):
         client = self.world.connect(first=b"exec main 262144\nprint(1)")

@@ -12,8 +12,7 @@ from processes import read_line, wait_for
 from sets import slow
 from world import DEADLINE_S, World, WorldTest, wait_until
 
-CONNECTIONS_MAX = 48
-STRANGERS_MAX = 10
+STRANGERS_MAX = 48
 TRIES_MAX = 30
 
 ECHO_SERVER = """
@@ -264,20 +263,6 @@ class SshTest(WorldTest):
             self.addCleanup(stranger.close)
             self.assertIn(b"SSH-2.0-", stranger.recv(100))
         self.assertEqual(self.ssh("1"), (0, "1\n", ""))
-
-    @slow
-    def test_client_that_was_idle_longest_gives_way_when_memory_is_short(self):
-        keys = ssh_clients.seed_bytes(self.host), ssh_clients.public_bytes(self.owner)
-        self.world.stop()
-        self.world = World(ports=(22,), keys=keys)
-        self.addCleanup(self.world.stop)
-        first = self.terminal()
-        first.expect(">>> ")
-        for _ in range(CONNECTIONS_MAX):
-            self.terminal().expect(">>> ")
-            if first.process.poll() is not None:
-                break
-        first.expect("this one was idle longest")
 
     # --- Idle
 

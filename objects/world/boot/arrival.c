@@ -9,6 +9,7 @@
 #include "objects/core/console.h"
 #include "objects/core/threads.h"
 #include "objects/linux/files/tree.h"
+#include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/network/network.h"
 #include "objects/world/boot/boot.h"
@@ -95,6 +96,7 @@ static void settle(void)
     own_remove(SETTINGS_DIRECTORY);
     arrival.began_from_ns = abi_info()->history_from_ns;
     arrival.stage = SETTLED;
+    budget_begin_promise();
     boot_begin();
 }
 

@@ -22,6 +22,7 @@
 #include "objects/world/boot/limits.h"
 #include "objects/world/run/run_start.h"
 #include "objects/world/services/failures.h"
+#include "objects/world/services/open_ports_file.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
 #include "objects/world/services/program.h"
@@ -116,6 +117,7 @@ void boot_count_cold_reboot(void)
 
 void boot_begin(void)
 {
+    open_ports_file_load();
     STATE(boot).mode = choose_mode();
     program_prepare_boot(STATE(boot).mode == BOOT_SYSTEMD);
     if (STATE(boot).mode == BOOT_SYSTEMD)
@@ -163,6 +165,7 @@ static unsigned signal_programs(int number, bool with_init)
          process = processes_next(process)) {
         if (process->is_builtin || process->ended || (!with_init && init_is_of_system(process)))
             continue;
+        signals_note_group(process, number);
         signal_send(process, NULL, number);
         count++;
     }

@@ -18,5 +18,8 @@
 #define LOGIN_LISTENERS_MAX 16
 /* Closed channels whose last input waits for a program to read it: SSH_WINDOW_BYTES each. */
 #define LOGIN_DRAINING_MAX 64
+/* Ordinary users' logins leave 1/16 of a table to root's. Their programs leave 1/8, so a user can
+ * still log in to end them. */
+#define LOGIN_RESERVED_SHARE 16
 
 #endif

@@ -6,11 +6,17 @@
 
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
+#include "objects/linux/memory/budget.h"
+#include "objects/linux/memory/frames.h"
+#include "objects/linux/process/census.h"
+#include "objects/linux/terminals/terminal.h"
 #include "objects/session/port.h"
 #include "objects/session/session.h"
+#include "objects/ssh/authorized.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/world/boot/system.h"
 #include "objects/world/login/file_server.h"
+#include "objects/world/login/limits.h"
 #include "objects/world/login/ssh_listeners.h"
 #include "objects/world/login/ssh_terminal.h"
 #include "objects/world/python/python.h"
@@ -51,7 +57,6 @@ static size_t output(void *channel, bool errors, const char *text, size_t bytes)
 static bool ended(void *channel, int status)
 {
     unsigned signal = (unsigned)status & 127;
-    port_ssh_keep(channel, false);
     if (signal == 0)
         ssh_channel_close(channel, (unsigned)status >> 8 & 255);
     else
@@ -205,6 +210,7 @@ static struct wishing write_request(struct ssh_channel *channel, const struct us
     if (wishing.launch_request == NULL)
         return wishing;
     add(&wishing, "u", user->name);
+    add(&wishing, "p", "");
     add_surroundings(&wishing, channel);
     add_agent(&wishing, channel, user);
     if (speaks_python(channel))
@@ -217,6 +223,36 @@ static struct wishing write_request(struct ssh_channel *channel, const struct us
     }
     return wishing;
 }
+
+/* --- Root's reserve --------------------------------------------------------------------------- */
+
+/* The Linux layer serves a login as root, so shortage_admits would let it take everything. As
+ * there, a user who has `held` entries must leave as many free. */
+static bool is_short(struct table_use use, uint64_t held)
+{
+    return use.used + held >= use.limit - use.limit / LOGIN_RESERVED_SHARE;
+}
+
+bool authorized_has_memory(void)
+{
+    return !frames_are_exhausted() || !is_short(budget_arena_use(), 0);
+}
+
+/* Returns why an ordinary user's program cannot start now, or NULL. */
+static const char *find_shortage(const struct ssh_channel *channel, uint32_t user)
+{
+    const unsigned held = runs_count_of(user);
+    unsigned columns, rows;
+    if (ssh_channel_terminal(channel, &columns, &rows) && is_short(table_use_terminals(), held))
+        return "too many terminals are open in the world; close one, or use ssh -T";
+    if (is_short(table_use_runs(), held) ||
+        is_short((struct table_use){census_processes(), budget_processes_max()}, held) ||
+        is_short((struct table_use){census_tasks(), budget_threads_max()}, held))
+        return "too many programs run in the world; end some, or have its --size raised";
+    return NULL;
+}
+
+/* --- Starting --------------------------------------------------------------------------------- */
 
 /* Returns why nothing runs for this login now; NULL: it does, as *user. */
 static const char *find_user(const struct ssh_channel *channel, struct user *user)
@@ -240,6 +276,8 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
     struct login *login = login_of(channel);
     struct user user;
     const char *refusal = find_user(channel, &user);
+    if (refusal == NULL && user.id != 0)
+        refusal = find_shortage(channel, user.id);
     if (memchr(command, 0, bytes) != NULL) /* a NUL would inject strings into the launch request */
         refusal = "a command has no zero byte in it";
     if (refusal != NULL) {
@@ -257,7 +295,6 @@ static void begin(struct ssh_channel *channel, enum asked asked, const char *com
     login->takes_signals = asked != ASKED_FILES && !ssh_channel_grant(channel)->has_command;
     if (run_terminal(login->run) != NULL)
         ssh_terminal_set_modes(run_terminal(login->run), channel);
-    port_ssh_keep(channel, true);
 }
 
 /* --- Channel callbacks ------------------------------------------------------------------------ */
@@ -306,7 +343,6 @@ static bool signalled(struct ssh_channel *channel, const char *name, size_t byte
 
 static void gone(struct ssh_channel *channel)
 {
-    port_ssh_keep(channel, false);
     run_leave(login_of(channel)->run);
 }
 

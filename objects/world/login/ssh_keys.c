@@ -150,6 +150,12 @@ bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes
     return opens && (!is_user || is_open(&user));
 }
 
+uint32_t authorized_user_id(const char *user)
+{
+    struct user found;
+    return user_find(user, &found) ? found.id : UINT32_MAX;
+}
+
 const char *authorized_why_not(const uint8_t *key_blob, size_t key_bytes)
 {
     static char reported[AUTHORIZED_SENTENCE_BYTES_MAX];

@@ -186,7 +186,6 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
     }
     if (is_system)
         rootfs_state = ROOTFS_UPLOADING;
-    connection_keep(connection, true);
     connection_expect(connection, PORT_TIMEOUT_MS);
 }
 

@@ -100,8 +100,6 @@ static void begin_run(struct connection *connection, char *launch_request, size_
         request->run = run_begin(&run_handler_plain, connection, launch_request, bytes);
     if (request->run == NULL)
         connection_refuse(connection, RUN_NO_PLACE);
-    else
-        connection_keep(connection, true);
 }
 
 static bool matches(struct words words)

@@ -102,7 +102,6 @@ static void take_request(struct connection *connection, struct request *request)
     char *launch_request = request->launch_request;
     request->launch_request = NULL;
     connection_expect(connection, 0);
-    connection_keep(connection, true);
     request->run =
         run_begin(&run_handler_framed, connection, launch_request, request->request_bytes);
     if (request->run == NULL)

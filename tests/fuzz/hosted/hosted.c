@@ -33,7 +33,6 @@
 #include "objects/linux/syscalls/calls.h"
 #include "objects/network/network.h"
 #include "objects/session/screen.h"
-#include "objects/ssh/ssh_memory.h"
 #include "tests/fuzz/hosted/blocks.h"
 #include "tests/fuzz/hosted/places.h"
 #include "tests/fuzz/hosted/script.h"
@@ -179,11 +178,6 @@ static bool is_admin_port(unsigned port)
 
 const struct syscall_hooks syscall_hooks = {
     .clone = note_clone, .prctl = answer_prctl, .is_admin_port = is_admin_port};
-
-void ssh_memory_init(uint8_t *base, size_t bytes)
-{
-    (void)base, (void)bytes;
-}
 
 void screens_init(void *memory, size_t bytes)
 {
@@ -356,6 +350,7 @@ void hosted_boot(void (*sent)(const uint8_t *frame, size_t bytes))
                               .memory_bytes = HOSTED_HEAP_BASE + HOSTED_HEAP_BYTES - ABI_WORLD_BASE,
                               .heap_base = HOSTED_HEAP_BASE,
                               .heap_bytes = HOSTED_HEAP_BYTES,
+                              .programs_end = HOSTED_PROGRAMS_END,
                               .resumed = 1,
                               .mac = {HOSTED_MAC},
                               .address = {HOSTED_ADDRESS},
