@@ -214,6 +214,7 @@ static struct agent_settings settings_of(const struct agent *agent)
     settings.memory_mib = cluster_node_memory_mib(&agent->cluster, agent->node);
     settings.cores_limit = agent->cluster.member[agent->node - 1].cores;
     settings.accel = (uint8_t)(1 + agent->cluster.accel);
+    settings.cpu_level_max = accel_cpu_level_max(&agent->cluster);
     settings.host_cores = (uint16_t)cores_of_this_machine();
     settings.needs_restart = agent->process >= 0 && access(NODE_DIRECTORY_CHANGED, F_OK) == 0;
     return settings;

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/agent/status_socket.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/nodes/confinement.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status/past.h"
@@ -122,7 +123,7 @@ static const char *uncache(const struct agent *agent, const char *from)
 
 static void answer_status(struct agent *agent, uint64_t ticket)
 {
-    char text[REASON_BYTES + 288], reason[REASON_BYTES] = "-", backup[64] = "";
+    char text[REASON_BYTES + 352], reason[REASON_BYTES] = "-", backup[64] = "", gaps[48] = "";
     const struct host_space space = host_space_measure(agent->node);
     uint64_t backup_ms = status_past_backup_ms(agent->node);
     pid_t pid = 0;
@@ -137,11 +138,17 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        (unsigned long long)backup_ms,
                        status_past_has_only_files(agent->node) ? " files_only" : "");
     }
+    if (runs && agent->link.state == MANAGEMENT_READY) {
+        const struct confinement_gaps found = confinement_inspect(pid);
+        (void)snprintf(gaps, sizeof gaps, "unconfined root %d no_seccomp %d\n", found.is_root,
+                       found.lacks_seccomp);
+    }
     (void)snprintf(text, sizeof text,
                    "agent release " RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
-                   "%s%sqemu state %s pid %ld reason %s\nok\n",
+                   "%s%s%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
-                   (unsigned long long)space.sparse_bytes, backup,
+                   (unsigned long long)space.sparse_bytes, backup, gaps,
+                   node_directory_is_restart_due(agent->node) ? "restart due\n" : "",
                    node_directory_waits() ? "bundle waits\n" : "",
                    runs            ? "running"
                    : agent->wanted ? "failed"
@@ -221,9 +228,11 @@ static const char *answer_sizes(struct agent *agent, const char *text, bool sets
     sizes = agent->cluster;
     sizes.cores = 1;
     sizes.member[agent->node - 1].memory_mib = 0;
-    if (sscanf(text, "%9u %9u %9u %9u%n %9u%n", &sizes.world_memory_mib, &sizes.program_mib,
-               &sizes.memory_mib, &sizes.disk_mib, &used, &sizes.cores, &used) < 4 ||
+    if (sscanf(text, "%9u %9u %9u %9u%n %9u%n %9u%n", &sizes.world_memory_mib, &sizes.program_mib,
+               &sizes.memory_mib, &sizes.disk_mib, &used, &sizes.cores, &used, &sizes.cpu_level,
+               &used) < 4 ||
         text[used] != '\0' || sizes.cores < 1 || sizes.cores > ABI_CORES_MAX ||
+        sizes.cpu_level < agent->cluster.cpu_level || sizes.cpu_level > BOOT_CPU_V3 ||
         sizes.world_memory_mib < agent->cluster.world_memory_mib ||
         sizes.disk_mib < agent->cluster.disk_mib || sizes.program_mib > sizes.world_memory_mib ||
         sizes_check(&sizes) != OUTCOME_OK) {

@@ -33,7 +33,7 @@ MUST_CHECK enum outcome host_wire_check(struct host_wire *wire);
 bool host_wire_drops_tags(const struct host_wire *wire);
 #define HOST_WIRE_DROPS_TAGS                                                                  \
     "the host's bridge filters VLANs; set its vlan_filtering to 0, or install the node with " \
-    "--tap and a tap device that is in the VLAN (see the manual's page `vlan`)"
+    "--tap and a tap device that is in the VLAN (see the manual's page `networking`)"
 
 /* Set up the device for the NIC of `node`. Idempotent. FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_wire_join(struct host_wire *wire, const struct cluster *cluster,

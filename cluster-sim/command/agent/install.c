@@ -17,12 +17,14 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "replicate/agent/member.h"
 
-enum { UNIT_BYTES = 4 * PATH_MAX };
+enum { UNIT_BYTES = 4 * PATH_MAX, PRIVILEGED_PORTS = 1024 };
 
-/* A word of a command line in a unit, in quotes. False: it cannot be one. */
-static bool quote(const char *word, char *to, size_t bytes_max)
+/* A word of a unit, in quotes. `doubled`: the characters that systemd would expand there.
+ * False: it cannot be one. */
+static bool quote(const char *word, const char *doubled, char *to, size_t bytes_max)
 {
     size_t filled = 0;
     to[filled++] = '"';
@@ -32,7 +34,7 @@ static bool quote(const char *word, char *to, size_t bytes_max)
         }
         if (*at == '"' || *at == '\\') {
             to[filled++] = '\\';
-        } else if (*at == '%' || *at == '$') {
+        } else if (strchr(doubled, *at) != NULL) {
             to[filled++] = *at;
         }
         to[filled++] = *at;
@@ -42,6 +44,76 @@ static bool quote(const char *word, char *to, size_t bytes_max)
     return true;
 }
 
+/* Does root own `path` and each directory above it? */
+static bool is_roots(const char *path)
+{
+    char part[PATH_MAX];
+    struct stat about;
+    text_copy(part, sizeof part, path);
+    for (char *end = strchr(part, 0); end != NULL && end != part; end = strrchr(part, '/')) {
+        *end = 0;
+        if (stat(part, &about) != 0 || about.st_uid != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Insert the agent's restrictions at the top of [Service], so that other lines override them.
+ * False: the unit has no such section, or no room.
+ *
+ * The agent manages a tap device, and QEMU takes a user, whom the agent signals. /run has sockets
+ * that give root everything, such as systemd's; only those that look up accounts stay. ProtectProc=
+ * makes a new /proc, in which the host's hidepid= cannot hide QEMU from the agent. The emulator
+ * rules out MemoryDenyWriteExecute=. */
+static bool restrict_unit(const struct cluster *cluster, unsigned node, char unit[UNIT_BYTES])
+{
+    static const char section[] = "[Service]\n";
+    char command[PATH_MAX], directory[PATH_MAX + 16], rest[UNIT_BYTES];
+    char *at = strstr(unit, section);
+    if (at == NULL || own_file_find(OWN_FILE_COMMAND, command) != OUTCOME_OK ||
+        !quote(cluster->directory, "%", directory, sizeof directory)) {
+        return false;
+    }
+    at += strlen(section);
+    text_copy(rest, sizeof rest, at);
+    const size_t room = UNIT_BYTES - (size_t)(at - unit);
+    const int bytes = snprintf(
+        at, room,
+        "CapabilityBoundingSet=CAP_NET_ADMIN CAP_SETUID CAP_SETGID CAP_KILL%s%s\n"
+        "NoNewPrivileges=yes\n"
+        "ProtectSystem=strict\n"
+        "ProtectHome=read-only\n"
+        "TemporaryFileSystem=/run:ro /dev/shm:ro " HOSTS_NODE_DIRECTORIES ":ro\n"
+        "BindPaths=%s\n"
+        "BindReadOnlyPaths=-/run/nscd -/run/nslcd -/run/systemd/userdb\n"
+        "InaccessiblePaths=-/etc/ssh -/root/.ssh\n"
+        "DevicePolicy=closed\n"
+        "DeviceAllow=/dev/kvm rw\n"
+        "DeviceAllow=/dev/net/tun rw\n"
+        "PrivateIPC=yes\n"
+        "ProtectProc=invisible\n"
+        "ProtectClock=yes\n"
+        "ProtectControlGroups=yes\n"
+        "ProtectHostname=yes\n"
+        "ProtectKernelLogs=yes\n"
+        "ProtectKernelModules=yes\n"
+        "ProtectKernelTunables=yes\n"
+        "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6\n"
+        "RestrictNamespaces=yes\n"
+        "RestrictRealtime=yes\n"
+        "RestrictSUIDSGID=yes\n"
+        "LockPersonality=yes\n"
+        "SystemCallArchitectures=native\n"
+        "SystemCallFilter=@system-service seccomp\n"
+        "SystemCallErrorNumber=EPERM\n"
+        "%s",
+        is_roots(command) && is_roots(cluster->directory) ? "" : " CAP_DAC_OVERRIDE",
+        cluster_agent_port(cluster, node) < PRIVILEGED_PORTS ? " CAP_NET_BIND_SERVICE" : "",
+        directory, rest);
+    return (size_t)bytes < room;
+}
+
 static enum outcome write_unit(const struct cluster *cluster, unsigned node,
                                const struct host_wire *wire, const char *cluster_name,
                                char text[UNIT_BYTES])
@@ -49,8 +121,8 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
     char command[PATH_MAX], program[PATH_MAX + 16], directory[PATH_MAX + 16],
         name[HOSTS_NODE_NAME_BYTES];
     TRY(own_file_find(OWN_FILE_COMMAND, command));
-    if (!quote(command, program, sizeof program) ||
-        !quote(cluster->directory, directory, sizeof directory)) {
+    if (!quote(command, "%$", program, sizeof program) ||
+        !quote(cluster->directory, "%$", directory, sizeof directory)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "a unit of systemd cannot name %s or %s: one of them is too long or contains a newline",
@@ -79,7 +151,22 @@ static enum outcome write_unit(const struct cluster *cluster, unsigned node,
                    hosts_node_name(cluster->id, node, name), program, directory,
                    wire->bridge[0] != 0 ? "--bridge" : "--tap",
                    wire->bridge[0] != 0 ? wire->bridge : wire->tap);
-    return OUTCOME_OK;
+    return restrict_unit(cluster, node, text)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "a unit of systemd cannot name %s: it is too long",
+                              cluster->directory);
+}
+
+static enum outcome start_service(const struct cluster *cluster, unsigned node, const char *verb)
+{
+    char name[SERVICE_NAME_BYTES];
+    service_name(cluster, node, name);
+    if (service_control("daemon-reload", NULL) != 0 || service_control(verb, name) != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "node %u is installed but does not start; see: journalctl -u %s", node,
+                            name);
+    }
+    return service_await_node(cluster, node);
 }
 
 enum outcome install_node(const struct cluster *cluster, unsigned node,
@@ -115,14 +202,10 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
     }
     /* A new description is no reason for a restart. */
     const bool runs_alike = strstr(older, strstr(unit, "\nDocumentation=")) != NULL;
-    if (service_control("daemon-reload", NULL) != 0 ||
-        service_control(runs_alike && !changed ? "start" : "restart", name) != 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "node %u is installed but does not start; see: "
-                            "journalctl -u %s",
-                            node, name);
+    TRY(start_service(cluster, node, runs_alike && !changed ? "start" : "restart"));
+    if (node_directory_is_restart_due(node)) {
+        TRY(start_service(cluster, node, "restart"));
     }
-    TRY(service_await_node(cluster, node));
     progress("node %u is installed in %s; what it does: %s status %s", node, cluster->shown,
              command_name(), cluster->shown);
     return OUTCOME_OK;
@@ -146,6 +229,39 @@ static bool serves_other_directory(const char *unit_path, char directory[PATH_MA
     }
     directory[bytes] = 0;
     return access(directory, F_OK) == 0 && !file_is_same(directory, ".");
+}
+
+/* True: the node's unit lacked the restrictions, and has them now. All its other lines stay. */
+static bool update_unit(const struct cluster *cluster, unsigned node)
+{
+    char name[SERVICE_NAME_BYTES], path[sizeof SERVICE_UNITS + SERVICE_NAME_BYTES];
+    char unit[UNIT_BYTES], other[PATH_MAX];
+    (void)snprintf(path, sizeof path, SERVICE_UNITS "/%s", service_name(cluster, node, name));
+    if (file_read(path, unit, sizeof unit, NULL) != 0 || strstr(unit, "\nExecStart=") == NULL ||
+        strstr(unit, "\nCapabilityBoundingSet=") != NULL || serves_other_directory(path, other)) {
+        return false;
+    }
+    const int error =
+        restrict_unit(cluster, node, unit) ? file_write(path, unit, strlen(unit)) : EINVAL;
+    if (error != 0 || chmod(path, 0644) != 0) {
+        progress("warning: cannot restrict the unit %s: %s; to write it again: eidolon deploy DIR",
+                 path, strerror(error != 0 ? error : errno));
+        return false;
+    }
+    progress("the unit %s now restricts the agent's privileges", name);
+    return true;
+}
+
+void install_restrict_agent(const struct cluster *cluster, unsigned node)
+{
+    char name[SERVICE_NAME_BYTES];
+    service_name(cluster, node, name);
+    if (update_unit(cluster, node) &&
+        (service_control("daemon-reload", NULL) != 0 || service_kill_agent(name) != 0)) {
+        progress("warning: this agent keeps all privileges until: systemctl daemon-reload; "
+                 "systemctl restart %s",
+                 name);
+    }
 }
 
 enum outcome start_installed_node(const struct cluster *cluster, unsigned node)
@@ -176,11 +292,8 @@ enum outcome start_installed_node(const struct cluster *cluster, unsigned node)
                             "that runs, then: %s node run %s --bridge BRIDGE",
                             node, command_name(), cluster->shown);
     }
-    if (service_control("restart", name) != 0) {
-        return outcome_fail(OUTCOME_FAILED, "node %u does not start; see: journalctl -u %s", node,
-                            name);
-    }
-    return service_await_node(cluster, node);
+    (void)update_unit(cluster, node); /* or the agent would, and not seem to stay up */
+    return start_service(cluster, node, "restart");
 }
 
 enum outcome uninstall_node(const struct cluster *cluster, unsigned node)

@@ -11,11 +11,15 @@
 #define INSTALL_NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 enum { INSTALL_NAME_BYTES = 64 };
 
-/* Write, enable and start the unit. A running service is restarted only if the unit differs or the
- * node's files have `changed`. FAILED: reported, with advice. */
+/* Write, enable and start the unit. A running service is restarted only if the unit differs, the
+ * node's files have `changed`, or that may confine its QEMU. FAILED: reported, with advice. */
 MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned node,
                                      const struct host_wire *wire, const char *cluster_name,
                                      bool changed);
+
+/* For an agent that starts. If its unit is of a release before 0.17, add the restrictions to it,
+ * and have systemd replace this process; the node keeps running. A failure is only a warning. */
+void install_restrict_agent(const struct cluster *cluster, unsigned node);
 
 /* Stop the node and remove its unit. Its directory stays. */
 MUST_CHECK enum outcome uninstall_node(const struct cluster *cluster, unsigned node);

@@ -154,6 +154,7 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
     if (qemu_running(node, &pid)) {
         about->pid = pid;
         about->state = NODE_UP;
+        about->unconfined = confinement_inspect(pid);
         read_turn(node, about->absence);
     } else if (node_status_is_removed(node)) {
         text_copy(about->reason, sizeof about->reason, MEMBER_REMOVED);

@@ -31,11 +31,21 @@ bool service_manager_runs(void)
     return access("/run/systemd/system", F_OK) == 0;
 }
 
-int service_control(const char *verb, const char *service)
+static int run(const char *const arguments[])
 {
-    const char *const arguments[] = {"systemctl", "--quiet", verb, service, NULL};
     const int end = child_wait(child_start(arguments, &(struct child_setup){0}));
     return end < 0 ? 1 : end;
+}
+
+int service_control(const char *verb, const char *service)
+{
+    return run((const char *const[]){"systemctl", "--quiet", verb, service, NULL});
+}
+
+int service_kill_agent(const char *service)
+{
+    return run((const char *const[]){"systemctl", "kill", "--kill-who=main", "--signal=KILL",
+                                     service, NULL});
 }
 
 /* --- What it does --- */

@@ -26,6 +26,9 @@ bool service_manager_runs(void);
 /* `systemctl VERB SERVICE`; `service` may be NULL. Returns its exit status, or 127 if there is none. */
 int service_control(const char *verb, const char *service);
 
+/* Kill the service's agent but not its node; systemd starts another. Returns as above. */
+int service_kill_agent(const char *service);
+
 /* After a start of the service, wait until its agent runs the node, or keeps it down at the owner's
  * request. DEGRADED: the service exited, or COMMAND_SERVICE_UP_MS passed; reported, with the reason
  * from its log. Works in the node's directory. */

@@ -40,9 +40,9 @@ static bool has_older_sizes(const struct cluster *installed, const struct cluste
                             unsigned node)
 {
     if (offered->world_memory_mib != installed->world_memory_mib ||
-        offered->disk_mib != installed->disk_mib) {
+        offered->disk_mib != installed->disk_mib || offered->cpu_level != installed->cpu_level) {
         return offered->world_memory_mib < installed->world_memory_mib ||
-               offered->disk_mib < installed->disk_mib;
+               offered->disk_mib < installed->disk_mib || offered->cpu_level < installed->cpu_level;
     }
     /* A node's own memory is in the roster, which is not older. */
     const bool has_own_memory = offered->member[node - 1].memory_mib != 0;

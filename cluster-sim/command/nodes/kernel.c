@@ -272,6 +272,10 @@ enum outcome kernel_keep(const struct cluster *cluster, const char *from, const 
         return OUTCOME_OK;
     }
     if (!content_read(from, &kernel)) {
+        if (errno == EFBIG) {
+            return outcome_fail(OUTCOME_FAILED, "%s is too large for a kernel: the limit is %d MiB",
+                                from, COMMAND_KERNEL_BYTES_MAX >> 20);
+        }
         return outcome_fail(OUTCOME_FAILED, "cannot read the kernel %s: %s; build it with: make",
                             from, strerror(errno));
     }

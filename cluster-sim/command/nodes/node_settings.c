@@ -16,6 +16,7 @@
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
@@ -110,6 +111,7 @@ static int read_files(const struct cluster *cluster, unsigned node, struct agent
         settings->disk_mib = cluster->disk_mib;
         settings->memory_mib = cluster_node_memory_mib(cluster, node);
         settings->cores_limit = cluster->member[node - 1].cores;
+        settings->cpu_level_max = accel_cpu_level_max(cluster);
         settings->needs_restart =
             access(node_path(path, node, CHANGED_FILE), F_OK) == 0 && qemu_running(node, NULL);
     }
@@ -317,6 +319,7 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
         agree &= memcmp(own, first, offsetof(struct agent_settings, needs_restart)) == 0;
+        agree &= own->cpu_level == first->cpu_level || cluster->cpu_level == BOOT_CPU_V3;
         if (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0) {
             agree &= memory_mib == 0 || memory_mib == own->memory_mib;
             memory_mib = own->memory_mib;
@@ -327,11 +330,13 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     sizes->program_mib = first->program_mib;
     sizes->disk_mib = first->disk_mib;
     sizes->cores = first->cores;
+    sizes->cpu_level = first->cpu_level == BOOT_CPU_V3 ? BOOT_CPU_V3 : cluster->cpu_level;
     sizes->memory_mib = memory_mib != 0 ? memory_mib : sizes->memory_mib;
     bool is_same =
         sizes->world_memory_mib == cluster->world_memory_mib &&
-        sizes->program_mib == cluster->program_mib && sizes->disk_mib == cluster->disk_mib &&
-        cluster_cores(sizes) == cluster_cores(cluster) && sizes->memory_mib == cluster->memory_mib;
+        sizes->cpu_level == cluster->cpu_level && sizes->program_mib == cluster->program_mib &&
+        sizes->disk_mib == cluster->disk_mib && cluster_cores(sizes) == cluster_cores(cluster) &&
+        sizes->memory_mib == cluster->memory_mib;
     /* Another directory may have finished a `resize` that began here. */
     FOR_EACH_NODE (node, is_revised ? cluster->members : 0) {
         struct agent_settings own;

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/overlay.h"
+#include "cluster-sim/command/nodes/confinement.h"
 #include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/accel.h"
@@ -71,17 +72,22 @@ bool qemu_is_there(void)
 }
 
 /* Warn, once, if the running QEMU of `node` is not our build. The version that `--version` prints
- * is read from the executable of the process, so that a script in between does not matter. */
+ * is read from the executable of the process, so that a script in between does not matter. A
+ * service may not follow the link `exe` of another user, and takes the first argument. */
 static void warn_of_defect(unsigned node, const char *qemu)
 {
+    static const char version[] = " (eidolon)\nCopyright";
     static bool warned;
-    char executable[NODE_PATH_BYTES];
+    char executable[NODE_PATH_BYTES], path[NODE_PATH_BYTES], words[2 * PATH_MAX];
     pid_t pid;
     if (warned || !qemu_running(node, &pid)) {
         return;
     }
     snprintf(executable, sizeof executable, "/proc/%ld/exe", (long)pid);
-    if (kernel_has_text(executable, " (eidolon)\nCopyright") || !qemu_running(node, NULL)) {
+    snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)pid);
+    if (kernel_has_text(executable, version) ||
+        (file_read(path, words, sizeof words, NULL) == 0 && kernel_has_text(words, version)) ||
+        !qemu_running(node, NULL)) {
         return;
     }
     warned = true;
@@ -175,7 +181,8 @@ static bool shares_host(bool is_crowded)
 
 /* `netdev` has the id `network`. `is_crowded`: the nodes here have more cores than the host. */
 static int launch(const struct cluster *cluster, unsigned node, const char *qemu, bool kvm,
-                  const char *kernel, const char *netdev, unsigned mtu, bool is_crowded)
+                  const char *kernel, const char *netdev, unsigned mtu, bool is_crowded,
+                  const struct confinement_options *confinement)
 {
     char id[2 * CLUSTER_ID_BYTES + 1];
     format_hex(cluster->id, CLUSTER_ID_BYTES, id);
@@ -208,6 +215,7 @@ static int launch(const struct cluster *cluster, unsigned node, const char *qemu
     };
     struct command_line line;
     build_command_line(cluster, node, qemu, name, kvm, kernel, devices, &line);
+    append_words(&line, confinement->words);
     return process_start(line.words, node_path(pid_path, node, "qemu.pid"),
                          node_path(log_path, node, "qemu.log"));
 }
@@ -303,8 +311,10 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
     bool kvm = choose_kvm(cluster, node, qemu, kernel);
     const bool is_crowded = cores_of_all_nodes(cluster) > cores_of_this_machine();
+    static const struct confinement_options unconfined;
     outcome = explain_launch(
-        node, qemu, launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU, is_crowded));
+        node, qemu,
+        launch(cluster, node, qemu, kvm, kernel, network, COMMAND_MTU, is_crowded, &unconfined));
     *for_all = outcome != OUTCOME_OK;
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, card) : outcome;
     if (!kvm) {
@@ -326,8 +336,10 @@ enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node, co
         return outcome;
     }
     bool kvm = choose_kvm(cluster, node, qemu, node_path(kernel, node, "kernel.elf"));
-    outcome = explain_launch(node, qemu,
-                             launch(cluster, node, qemu, kvm, kernel, netdev, mtu, false));
+    struct confinement_options confinement;
+    confinement_choose(cluster, node, qemu, strncmp(netdev, "bridge,", 7) == 0, &confinement);
+    outcome = explain_launch(
+        node, qemu, launch(cluster, node, qemu, kvm, kernel, netdev, mtu, false, &confinement));
     outcome = outcome == OUTCOME_OK ? wait_for_sockets(cluster, node, NULL) : outcome;
     if (!kvm) {
         warn_of_defect(node, qemu);

@@ -12,7 +12,8 @@
  * every node from starting, not this one. */
 MUST_CHECK enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_all);
 
-/* The same for a node on a host of its own (agent.h): with the kernel that its folder holds, and its card on `netdev`. */
+/* The same for a node on a host of its own (agent.h): with the kernel that its folder holds, and its card on `netdev`.
+ * That QEMU is confined (confinement.h). */
 MUST_CHECK enum outcome qemu_start_on_wire(const struct cluster *cluster, unsigned node,
                                            const char *netdev, unsigned mtu);
 

@@ -67,11 +67,12 @@ static bool is_changed(const struct rolling *rolling, unsigned node)
                : runs(rolling->cluster, node, rolling->cluster->kernel);
 }
 
-/* Beside an old background process a node also needs its guard, which it gets when it starts. */
+/* A node gets its confinement when it starts, and so its guard beside an old background process. */
 static bool is_upgraded(const struct rolling *rolling, unsigned node)
 {
-    return is_changed(rolling, node) && (!placement_of(rolling->cluster)->has_switch ||
-                                         guard_is_wired(node) || !guard_is_needed(NULL));
+    return is_changed(rolling, node) && !status.nodes[node].is_restart_due &&
+           (!placement_of(rolling->cluster)->has_switch || guard_is_wired(node) ||
+            !guard_is_needed(NULL));
 }
 
 /* Also to a node that was down anyway. */

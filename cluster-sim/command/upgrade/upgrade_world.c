@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/upgrade/upgrade_control.h"
 
 enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
@@ -24,12 +25,14 @@ static enum outcome add_python(const struct cluster *cluster, const struct syste
     if (look->python != PYTHON_MISSING || look->state != SYSTEM_THERE) {
         return OUTCOME_OK;
     }
-    if (look->free_bytes >> 20 < ROOTFS_PYTHON_FREE_MIB) {
+    const uint64_t promised = sizes_promised_bytes(cluster, look->programs_bytes);
+    const uint64_t free_mib = look->free_bytes > promised ? (look->free_bytes - promised) >> 20 : 0;
+    if (free_mib < ROOTFS_PYTHON_FREE_MIB) {
         progress(
             "the world gets no Python prompt: that needs %d MiB, and %llu are free; `%s resize "
             "%s --world-memory %u` makes room, then `upgrade` brings it",
-            ROOTFS_PYTHON_FREE_MIB, (unsigned long long)(look->free_bytes >> 20), command_name(),
-            cluster->shown, cluster->world_memory_mib + ROOTFS_PYTHON_WORLD_MIB);
+            ROOTFS_PYTHON_FREE_MIB, (unsigned long long)free_mib, command_name(), cluster->shown,
+            cluster->world_memory_mib + ROOTFS_PYTHON_WORLD_MIB);
         return OUTCOME_OK;
     }
     enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
@@ -53,7 +56,7 @@ static enum outcome warn_of_secrets(const struct cluster *cluster)
     printf("warning: before this upgrade, /dev/urandom and /dev/random returned no random bytes in "
            "this world.\nReplace all keys, passwords and other secrets that were generated from "
            "them: they are predictable.\nSecrets from getrandom(2) are not affected. The manual "
-           "lists both kinds: docs/security.md\n"
+           "lists both kinds: docs/upgrading.md\n"
            "A service that was started as root by mistake stays root until it restarts; to list "
            "them: %s shell %s -- systemctl status\n",
            command_name(), cluster->shown);
@@ -92,7 +95,9 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
     }
     const bool serves_page = look.python >= PYTHON_THERE && look.screen != SCREEN_UNTOLD;
     /* Free memory includes the share that is reserved for programs, which files cannot use. */
-    const unsigned needed_mib = PAGE_FREE_MIB + cluster->world_memory_mib / 16;
+    const unsigned needed_mib =
+        PAGE_FREE_MIB + cluster->world_memory_mib / 16 +
+        (unsigned)(sizes_promised_bytes(cluster, look.programs_bytes) >> 20);
     if (serves_page &&
         (look.free_bytes >> 20 < needed_mib || upgrade_page(cluster) != OUTCOME_OK)) {
         progress("warning: the desktop's page is not updated; that needs %u MiB free in the world, "

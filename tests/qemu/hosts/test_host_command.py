@@ -242,7 +242,8 @@ class Bundles(BundleCase):
     def test_node_that_is_slow_to_open_its_sockets_is_not_started_twice(self):
         slow, starts = os.path.join(self.place, "slow"), os.path.join(self.place, "starts")
         with open(slow, "w") as file:
-            file.write(f'#!/bin/sh\necho >>{starts}\nsleep 12\nexec {fakes.FAKE_QEMU} "$@"\n')
+            file.write(f'#!/bin/sh\ncase "$*" in *-kernel*) echo >>{starts}; esac\n'
+                       f'sleep 12\nexec {fakes.FAKE_QEMU} "$@"\n')
         os.chmod(slow, 0o755)
         self.begin(slow)
         socket = os.path.join(self.place, "node", "node1", "mgmt.sock")

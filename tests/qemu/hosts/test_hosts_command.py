@@ -136,8 +136,11 @@ class Command(OnHosts):
         self.assertEqual(self.text_of("1 + 1"), "2")
         self.done("node", "start", self.directory, other)
         self.wait_state("ok")
-        self.done("node", "stop", self.directory, other)
-        self.done("node", "start", self.directory, other)
+        said = self.eidolon("node", "stop", self.directory, "leader")
+        self.assertExit(said, lab.OK, "the leader is node")
+        stopped, = (node["id"] for node in self.status()["nodes"] if node["pid"] is None)
+        self.assertIn(f"the leader is node {stopped}", said.stderr)
+        self.done("node", "start", self.directory, self.hosts[stopped - 1].address)
         self.wait_state("ok")
 
     def test_only_the_last_disk_with_the_world_is_kept_by_lose_disk(self):

@@ -50,8 +50,8 @@ class Site(lab.TestCase):
 
     # Hosts
 
-    def add_host(self, name):
-        host = self.network.host(name)
+    def add_host(self, name, bridge=True, address=None):
+        host = self.network.machine(name, bridge, address)
         files = self.files(host)
         for part in "units", "var", "run/systemd/system":
             (files / part).mkdir(parents=True)

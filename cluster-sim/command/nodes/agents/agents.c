@@ -67,6 +67,17 @@ static void take_space(struct node_status *node, const char *text)
     }
 }
 
+static void take_confinement(struct node_status *node, const char *text)
+{
+    const char *line = strstr(text, "\nunconfined ");
+    char root, no_seccomp;
+    if (line != NULL &&
+        sscanf(line, " unconfined root %c no_seccomp %c", &root, &no_seccomp) == 2) {
+        node->unconfined = (struct confinement_gaps){root == '1', no_seccomp == '1'};
+    }
+    node->is_restart_due = strstr(text, "\nrestart due\n") != NULL;
+}
+
 /* A `-` matches no conversion, and leaves its field empty. */
 static void take_kernel(struct node_kernel *kernel, const char *text)
 {
@@ -114,6 +125,8 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         about->host_silent = call->status != STATUS_OK;
         about->host_refuses = call->status == STATUS_REFUSED;
         about->kernel = (struct node_kernel){0};
+        about->unconfined = (struct confinement_gaps){0};
+        about->is_restart_due = false;
         about->awaits_first_disk = false;
         if (about->host_silent) {
             about->pid = 0;
@@ -126,6 +139,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         machine_kind_remember(node, about->machine);
         take_state(about, call->text);
         take_space(about, call->text);
+        take_confinement(about, call->text);
         take_kernel(&about->kernel, call->text);
         take_backup(status, call->text);
         take_bundle(cluster, node, about, call->text);
@@ -212,16 +226,30 @@ enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, c
     return judge(node, status, verb);
 }
 
-static enum status request_sizes(const struct cluster *cluster, unsigned node, const char *verb)
+enum status agents_request_sizes(const struct cluster *sizes, unsigned node, const char *verb,
+                                 unsigned cores, unsigned within_ms)
 {
     char line[80];
     const int used =
-        snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, cluster->world_memory_mib,
-                 cluster->program_mib, cluster_node_memory_mib(cluster, node), cluster->disk_mib);
-    if (cluster->cores > 1) {
-        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", cluster->cores);
+        snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, sizes->world_memory_mib,
+                 sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib);
+    if (sizes->cpu_level != BOOT_CPU_V2) {
+        (void)snprintf(line + used, sizeof line - (size_t)used, " %u %u", cores, sizes->cpu_level);
+        const enum status status = request(node, line, within_ms);
+        if (status != STATUS_REFUSED) {
+            return status;
+        }
+        line[used] = '\0'; /* an agent before release 0.17 has had that level from the start */
     }
-    return request(node, line, COMMAND_AGENT_END_MS);
+    if (cores > 1) {
+        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", cores);
+    }
+    return request(node, line, within_ms);
+}
+
+static enum status request_sizes(const struct cluster *sizes, unsigned node, const char *verb)
+{
+    return agents_request_sizes(sizes, node, verb, cluster_cores(sizes), COMMAND_AGENT_END_MS);
 }
 
 enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)

@@ -47,6 +47,9 @@ void agents_skip_boot_on(const volatile sig_atomic_t *flag);
 MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,
                                             const char *verb);
 
+/* Send a request of include/agent.h that takes sizes, in a form that the node's agent knows. */
+MUST_CHECK enum status agents_request_sizes(const struct cluster *sizes, unsigned node,
+                                            const char *verb, unsigned cores, unsigned within_ms);
 /* Resize a stopped node to the sizes of `cluster`. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
 /* Can a bare-metal node's disk and RAM hold these sizes? FAILED: no, or unknown; reported. */

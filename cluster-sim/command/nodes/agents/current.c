@@ -24,13 +24,12 @@ static enum status ask(unsigned node, const char *line)
 
 static enum status ask_sizes(const struct cluster *sizes, unsigned node)
 {
-    char line[80];
-    (void)snprintf(line, sizeof line, "has-sizes %u %u %u %u %u", sizes->world_memory_mib,
-                   sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib,
-                   sizes->cores);
-    const enum status answer = sizes->cores > 1 ? ask(node, line) : STATUS_REFUSED;
-    *strrchr(line, ' ') = '\0'; /* after a rollback, a built-in agent knows nothing of cores */
-    return answer == STATUS_REFUSED ? ask(node, line) : answer;
+    const unsigned cores = cluster_cores(sizes), within_ms = COMMAND_MANAGEMENT_DEADLINE_MS;
+    const enum status answer = agents_request_sizes(sizes, node, "has-sizes", cores, within_ms);
+    /* After a rollback, a built-in agent knows nothing of cores. */
+    return answer == STATUS_REFUSED && cores > 1
+               ? agents_request_sizes(sizes, node, "has-sizes", 1, within_ms)
+               : answer;
 }
 
 /* Has the node run on its disk ever since `about` was collected? */

@@ -74,6 +74,7 @@ static void parse_peer(struct node_status *node, const char *line)
         char role[STATUS_WORD_BYTES], behind[STATUS_WORD_BYTES];
         get_word(line, "role", role);
         node->peers[number].is_voter = strcmp(role, "voter") == 0;
+        node->peers[number].is_unmatched = get_number(line, "match_index") == 0;
         get_word(line, "behind_ms", behind);
         node->peers[number].behind_known =
             parse_number(behind, 0, INT64_MAX, &node->peers[number].behind_ms);

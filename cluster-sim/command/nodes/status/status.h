@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/nodes/confinement.h"
 #include "cluster-sim/command/nodes/status/past.h"
 #include "cluster-sim/command/nodes/status/roster.h"
 #include "cluster-sim/command/nodes/status/store.h"
@@ -55,6 +56,7 @@ struct node_peer {
     bool known;
     bool link;
     bool is_voter;
+    bool is_unmatched;                       /* from a leader: the peer's match index is still 0 */
     bool behind_known;                       /* it leads, and tells how far the peer is behind */
     uint64_t behind_ms;
     uint64_t silent_ms;                      /* since it was heard, or since this node's start */
@@ -157,6 +159,8 @@ struct node_status {
     struct node_store store;
     struct node_kernel kernel;
     struct host_space space;
+    struct confinement_gaps unconfined;
+    bool is_restart_due;                     /* include/agent.h */
     struct world_health health;
     struct condition conditions[CONDITION_KINDS];
     unsigned notice_count;
