@@ -61,6 +61,7 @@
  *   start; restart      timeout=SECONDS; no_deps=
  *   remove; kill        image*=REFERENCE, to remove it too; signal=NUMBER
  *   remove              volume=, and then volume*=NAME for the only named ones that may go
+ *   remove; apply       anonymous=, to look only at such volumes; renew=, to replace them
  *   apply               attached=aborts: `attend` follows, and judges all exit codes
  *   attend              abort=exit|failure, code_from=SERVICE. It waits until the services end
  *   logs                service*, tail, since_ms, until_ms; follow=, attached=,

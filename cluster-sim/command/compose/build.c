@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/compose/build_context.h"
+#include "cluster-sim/command/rootfs/image/docker.h"
 #include "cluster-sim/command/rootfs/image/source.h"
 #include "include/check.h"
 
@@ -26,6 +27,8 @@ struct build {
     bool is_buildah;
     struct cache cache; /* its work directory has the temporary files */
     json_t *words;      /* of the next command */
+    json_t *variables;  /* that it gets in its environment */
+    char input[CACHE_PATH_BYTES];
 };
 
 __attribute__((format(printf, 2, 3))) static void add(struct build *build, const char *format, ...)
@@ -59,7 +62,7 @@ static const char *choose_program(struct build *build)
 {
     const char *chosen = getenv("EIDOLON_BUILDER");
     const bool is_chosen = chosen != NULL && *chosen != 0;
-    build->program = is_chosen ? chosen : file_in_path("buildah") ? "buildah" : "docker";
+    build->program = is_chosen ? chosen : file_in_path("docker") ? "docker" : "buildah";
     build->is_buildah = strcmp(build->program, "buildah") == 0;
     if (!build->is_buildah && strcmp(build->program, "docker") != 0) {
         return fault("EIDOLON_BUILDER is `%.100s`; set it to buildah or docker", build->program);
@@ -84,19 +87,30 @@ static const char *run(struct build *build, const char *directory, const char *v
     }
     const struct child_setup setup = {.death_signal = SIGTERM,
                                       .resets_sigpipe = true,
-                                      .input.path = "/dev/null",
+                                      .input.path = build->input,
                                       .output.descriptor = STDERR_FILENO,
                                       .directory = directory};
-    const pid_t child = child_start(words, &setup);
+    const pid_t child = child_fork(&setup);
+    if (child == 0) {
+        const char *name;
+        json_t *value;
+        json_object_foreach (build->variables, name, value) {
+            const int failed = setenv(name, json_string_value(value), 1);
+            CHECK(failed == 0);
+        }
+        child_exec(words);
+    }
     free(words);
     if (child < 0) {
         return fault("cannot run %s: %s", build->program, strerror(errno));
     }
     const int end = child_wait(child);
     json_array_clear(build->words);
+    const bool has_other = !build->is_buildah && file_in_path("buildah");
     return end == 0 ? NULL
-                    : fault("`%s %s` ended with %s %d; see its output above", build->program, verb,
-                            end < 0 ? "signal" : "status", abs(end));
+                    : fault("`%s %s` ended with %s %d; see its output above%s", build->program,
+                            verb, end < 0 ? "signal" : "status", abs(end),
+                            has_other ? ", or set EIDOLON_BUILDER=buildah" : "");
 }
 
 /* --- Its options --- */
@@ -109,26 +123,32 @@ static const char *find_registries(char path[CACHE_PATH_BYTES])
     return named != NULL ? named : access(path, F_OK) == 0 ? path : "/etc/" REGISTRIES;
 }
 
-static bool has_line(const char *text, const char *start)
+/* The first line that begins so, after blanks and quotes; or NULL. */
+static char *find_line(char *text, const char *start)
 {
-    for (; *(text += strspn(text, " \t\n\"")) != 0; text += strcspn(text, "\n")) {
+    for (; *(text += strspn(text, " \t\n\"'")) != 0; text += strcspn(text, "\n")) {
         if (strncmp(text, start, strlen(start)) == 0) {
-            return true;
+            return text;
         }
     }
-    return false;
+    return NULL;
 }
 
-/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry. It gets a copy of its
- * configuration with that default. The tables of the older format cannot be mixed with the key. */
+/* `FROM nginx` means Docker Hub, but Debian's buildah searches no registry, and Fedora's asks which
+ * of several. It gets a copy of its configuration that names only that one. The tables of the older
+ * format cannot be mixed with the key. */
 static const char *add_default_registry(struct build *build)
 {
     static const char line[] = SEARCH_KEY " = [\"docker.io\"]\n";
     static char text[sizeof line + REGISTRIES_BYTES_MAX];
     char path[CACHE_PATH_BYTES], *own = stpcpy(text, line);
     const int error = file_read(find_registries(path), own, REGISTRIES_BYTES_MAX, NULL);
-    if (error != 0 || has_line(own, SEARCH_KEY) || has_line(own, "[registries.")) {
+    if ((error != 0 && error != ENOENT) || find_line(own, "[registries.") != NULL) {
         return NULL;
+    }
+    char *other = find_line(own, SEARCH_KEY);
+    if (other != NULL) {
+        *other = '_'; /* an unknown key is ignored, however many lines its value has */
     }
     add(build, "--registries-conf=%s", work_path(build, "registries.conf", path));
     return write_text(path, text);
@@ -184,25 +204,34 @@ static void add_options(struct build *build, const struct build_options *options
     if (build->is_buildah) {
         add(build, "--format=docker"); /* the OCI's format has no HEALTHCHECK */
         add(build, "--layers");        /* unchanged sources give the same image */
+    } else {                           /* `docker` may be Podman */
+        json_object_set_new(build->variables, "BUILDAH_FORMAT", json_string("docker"));
     }
     json_array_extend(build->words, options->more);
 }
 
-/* Texts go into private files: any user can read a command line. */
+/* Texts stay off the command line, which any user can read. buildah gets private files. Docker's
+ * snap cannot read those, so docker gets its standard input and variables. */
 static const char *add_files(struct build *build)
 {
-    char path[CACHE_PATH_BYTES], name[32];
+    char path[CACHE_PATH_BYTES], name[40];
     const char *wrong = NULL, *text = member_optional(build->keys, "dockerfile_inline");
     const json_t *secret;
     if (text != NULL) {
         wrong = write_text(work_path(build, "Dockerfile", path), text);
-        add(build, "--file=%s", path);
+        add(build, "--file=%s", build->is_buildah ? path : "-");
+        text_copy(build->input, sizeof build->input, path);
     }
     for (size_t at = 0; wrong == NULL && (secret = member_item(build->keys, "secrets", at)) != NULL;
          at++) {
         const char *file = member_optional(secret, "file");
+        (void)snprintf(name, sizeof name, "EIDOLON_SECRET_%zu", at);
+        if (file == NULL && !build->is_buildah) {
+            json_object_set(build->variables, name, json_object_get(secret, "content"));
+            add(build, "--secret=id=%s,env=%s", member_text(secret, "id"), name);
+            continue;
+        }
         if (file == NULL) {
-            (void)snprintf(name, sizeof name, "secret-%zu", at);
             file = work_path(build, name, path);
             wrong = write_text(file, member_text(secret, "content"));
         }
@@ -234,7 +263,9 @@ static const char *make(struct build *build, const struct build_options *options
     char path[CACHE_PATH_BYTES];
     const char *wrong = build->is_buildah ? add_default_registry(build) : NULL;
     add(build, "build");
-    add(build, "--iidfile=%s", work_path(build, "id", path));
+    if (build->is_buildah) {
+        add(build, "--iidfile=%s", work_path(build, "id", path));
+    }
     add_options(build, options);
     wrong = wrong != NULL ? wrong : add_files(build);
     add(build, "%s", member_text(build->keys, "context"));
@@ -242,17 +273,13 @@ static const char *make(struct build *build, const struct build_options *options
 }
 
 /* buildah may have several images that match a short name, so it gets the id. Docker's id depends
- * on its image store, so it gets the name, with a tag: without one it would save all tags. */
+ * on its image store, so it gets the name. */
 static const char *save(struct build *build)
 {
     char path[CACHE_PATH_BYTES], text[128];
     struct digest id;
     if (!build->is_buildah) {
-        add(build, "save");
-        add(build, "--output=image.tar");
-        add(build, "%s%s", build->image,
-            strchr(basename(build->image), ':') == NULL ? ":latest" : "");
-        return run(build, build->cache.work, "save");
+        return docker_save(&build->cache, build->image);
     }
     if (file_read(work_path(build, "id", path), text, sizeof text, NULL) != 0 ||
         !digest_parse(strsep(&(char *){text}, "\n"), &id)) {
@@ -261,7 +288,7 @@ static const char *save(struct build *build)
     add(build, "push");
     add(build, "--quiet");
     add(build, "%s", id.hex);
-    add(build, "docker-archive:image.tar");
+    add(build, "docker-archive:" DOCKER_SAVED);
     return run(build, build->cache.work, "push");
 }
 
@@ -272,7 +299,9 @@ const char *build_image(const json_t *project, const char *name,
     struct build build = {.keys = json_object_get(service, "build"),
                           .image = member_text(service, "image"),
                           .directory = member_text(project, "directory"),
-                          .words = json_array()};
+                          .words = json_array(),
+                          .variables = json_object(),
+                          .input = "/dev/null"};
     const char *wrong = check(&build);
     wrong = wrong != NULL ? wrong : choose_program(&build);
     wrong = wrong != NULL ? wrong : build_context_check(build.keys, build.is_buildah);
@@ -287,11 +316,12 @@ const char *build_image(const json_t *project, const char *name,
     wrong = wrong != NULL ? wrong : save(&build);
     if (wrong == NULL) {
         wrong =
-            source_store(&build.cache, "docker-archive:image.tar",
+            source_store(&build.cache, "docker-archive:" DOCKER_SAVED,
                          (const char *[]){build.image, build_private_name(project, name), NULL});
     }
     cache_close(&build.cache);
     json_decref(build.words);
+    json_decref(build.variables);
     return wrong;
 }
 

@@ -1,4 +1,4 @@
-/* Builds a service's image on the workstation, with buildah or else docker; EIDOLON_BUILDER chooses
+/* Builds a service's image on the workstation, with docker or else buildah; EIDOLON_BUILDER chooses
  * one. The image stays in the builder's store, and is copied into the image cache under the
  * service's `image`, as if it had been pulled. Errors: rootfs/scratch.h. */
 #ifndef EIDOLON_COMMAND_COMPOSE_BUILD_H

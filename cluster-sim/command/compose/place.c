@@ -53,7 +53,7 @@ static enum outcome take(struct cluster *cluster)
 static enum outcome check_options(const struct cluster *cluster, const struct arguments *arguments)
 {
     char size[16], memory[16], nodes[16];
-    const char *cpu = cluster->cpu_level == BOOT_CPU_V3 ? "x86-64-v3" : "x86-64-v2";
+    const char *cpu = accel_cpu_level_name(cluster->cpu_level);
     const char *const present[CREATE_OPTIONS] = {size, memory, nodes, cpu,
                                                  accel_name(cluster->accel)};
     const bool is_same_number[CREATE_OPTIONS] = {
@@ -80,8 +80,9 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
                             "%s exists with %s %s, and `up` cannot change that to %s; leave the "
                             "option out%s",
                             cluster->shown, option->name, present[at], value,
-                            present[at] == size || present[at] == memory ? ", or run `resize` first"
-                                                                         : "");
+                            option == &up_nodes_option || option == &up_accel_option
+                                ? ""
+                                : ", or run `resize` first");
     }
     return OUTCOME_OK;
 }
@@ -95,8 +96,9 @@ static const char *size_option(const struct up_request *request,
 bool place_has_v3(const struct cluster *cluster, const struct up_request *request)
 {
     const char *level = size_option(request, &up_cpu_option);
-    return cluster_size(cluster) > 0 ? cluster->cpu_level == BOOT_CPU_V3
-                                     : level != NULL && strcmp(level, "x86-64-v3") == 0;
+    return cluster_size(cluster) > 0
+               ? cluster->cpu_level == BOOT_CPU_V3
+               : level != NULL && strcmp(level, accel_cpu_level_name(BOOT_CPU_V3)) == 0;
 }
 
 bool place_has_cluster(const char *directory)

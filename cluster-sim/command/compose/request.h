@@ -23,8 +23,9 @@ struct up_request {
     bool refreshes;     /* without a policy, the registry is asked first */
     const char *listen; /* --listen, or NULL */
     bool no_deps, no_start, waits, removes_orphans, ignores_orphans, may_replace;
-    bool aborts;      /* the caller then acts on exit codes */
-    bool is_attached; /* an interrupt stops the services */
+    bool renews_volumes; /* a new container gets new anonymous volumes */
+    bool aborts;         /* the caller then acts on exit codes */
+    bool is_attached;    /* an interrupt stops the services */
 };
 
 #endif

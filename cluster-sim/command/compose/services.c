@@ -15,8 +15,8 @@
 #include "include/check.h"
 #include "include/container_store.h"
 
-static const struct command_option format_option = {"-o", "table|json|prometheus",
-                                                    .help = "output format", .fallback = "table"};
+static const struct command_option format_option = {
+    "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};
 static const struct command_option service_option = {
     "--service", "NAME", .help = "run in the container of this Compose service",
     .fallback = "in the world itself"};

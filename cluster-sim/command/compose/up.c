@@ -118,6 +118,7 @@ static enum outcome apply(const struct plan *plan, const struct undo *undo)
         name = plan->services[at].name;
         runtime_add(words, "recreate", choice_recreates(plan, name) ? name : NULL);
     }
+    runtime_add(words, "renew", request->renews_volumes ? "" : NULL);
     runtime_add(words, "until", request->no_start ? "created" : request->waits ? NULL : "started");
     runtime_add(words, "attached", request->aborts ? "aborts" : request->is_attached ? "" : NULL);
     runtime_add(words, "unstarted", request->one_off == NULL ? NULL : request->one_off->name);

@@ -288,8 +288,8 @@ static const char *find_images(struct container *container, const char *name, js
 static const char *explain_no_image(const struct container *container)
 {
     if (container->level_lacked == 3) {
-        return "it needs a processor of the level x86-64-v3 (AVX2): create the cluster with "
-               "--cpu x86-64-v3, or get the image for plain linux/amd64";
+        return "it needs a processor of the level x86-64-v3 (AVX2): create or resize the cluster "
+               "with --cpu x86-64-v3, or get the image for plain linux/amd64";
     }
     if (container->level_lacked != 0) {
         return fault("it needs a processor of the level x86-64-v%u, which no world has: get the "

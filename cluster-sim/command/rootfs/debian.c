@@ -20,6 +20,24 @@ __asm__(".section .rodata\n"
         ".previous\n");
 extern const char debian_script[];
 
+const struct debian_release *debian_release_of(const char *system)
+{
+    static const struct debian_release bookworm = {12, "bookworm"}, trixie = {13, "trixie"};
+    static const struct {
+        const char *keyword;
+        const struct debian_release *release;
+    } systems[] = {{"debian", &bookworm},
+                   {"desktop", &bookworm},
+                   {"debian12", &bookworm},
+                   {"debian13", &trixie}};
+    for (size_t at = 0; at < sizeof systems / sizeof *systems; at++) {
+        if (strcmp(system, systems[at].keyword) == 0) {
+            return systems[at].release;
+        }
+    }
+    return NULL;
+}
+
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyz0123456789"
 
 /* Debian Policy, 5.6.1. To apt a dash at the end means removal. */
@@ -34,8 +52,8 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
 {
     if (arguments->package_count > 0 && !is_debian) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--package needs --system debian or desktop; add packages to another "
-                            "system where you build it, or later in the world");
+                            "--package needs --system debian, debian13 or desktop; add packages to "
+                            "another system where you build it, or later in the world");
     }
     for (unsigned at = 0; at < arguments->package_count; at++) {
         if (!is_package_name(arguments->packages[at])) {
@@ -48,8 +66,8 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
     return OUTCOME_OK;
 }
 
-const char *debian_write(const struct arguments *arguments, const char *desktop,
-                         struct stretch *tar)
+const char *debian_write(const struct arguments *arguments, const struct debian_release *release,
+                         const char *desktop, struct stretch *tar)
 {
     const char *words[SHELL_WORDS + ARGUMENT_VARIABLES_MAX + 1] = {"/bin/sh", "-c", debian_script,
                                                                    "sh"};
@@ -58,15 +76,16 @@ const char *debian_write(const struct arguments *arguments, const char *desktop,
     const uint8_t *address = private_gateway_address;
     (void)snprintf(gateway, sizeof gateway, "%u.%u.%u.%u", address[0], address[1], address[2],
                    address[3]);
-    progress("making a Debian 12 from this machine's sources of packages; that takes %s",
-             desktop[0] == 0 ? "a minute" : "a few minutes");
+    progress("making a Debian %u from this machine's sources of packages; that takes %s",
+             release->number, desktop[0] == 0 ? "a minute" : "a few minutes");
     const pid_t maker =
         child_fork(&(struct child_setup){.resets_sigpipe = true, .output.descriptor = tar->file});
     if (maker < 0) {
         return fault("no process can make it: %s", strerror(errno));
     }
     if (maker == 0) {
-        if (setenv("GATEWAY", gateway, 1) == 0 && setenv("DESKTOP", desktop, 1) == 0) {
+        if (setenv("GATEWAY", gateway, 1) == 0 && setenv("DESKTOP", desktop, 1) == 0 &&
+            setenv("SUITE", release->codename, 1) == 0) {
             child_exec(words);
         }
         _exit(NO_TOOL);
@@ -90,8 +109,9 @@ const char *debian_write(const struct arguments *arguments, const char *desktop,
                      "set EIDOLON_DEBIAN_KEYRING to its file");
     case NO_PACKAGE:
         return fault(
-            "apt cannot install a --package from Debian 12 main, as it says above; to find "
-            "a name: apt-cache search WORD");
+            "apt cannot install a --package from Debian %u main, as it says above; to find "
+            "a name: apt-cache search WORD",
+            release->number);
     default:
         return fault(
             "mmdebstrap has failed, as it says above; it needs the network and, unless root "

@@ -1,10 +1,10 @@
-# Writes a Debian 12 as a tar to standard output, from EIDOLON_DEBIAN_MIRROR, the sources that this
-# machine's apt has, or debootstrap's default mirror. The arguments are further packages. DESKTOP,
-# unless it is empty, is the file of the desktop package.
+# Writes the Debian of the codename SUITE as a tar to standard output, from EIDOLON_DEBIAN_MIRROR,
+# the sources that this machine's apt has, or debootstrap's default mirror. The arguments are
+# further packages. DESKTOP, unless it is empty, is the file of the desktop package.
 # Exit status 90: mmdebstrap is missing; 91: no mirror of Debian is known; 92: apt cannot install
 # such a package; 93: Debian's keyring is missing.
 set -eu
-suite=bookworm
+suite=${SUITE:-bookworm}
 command -v mmdebstrap >/dev/null && command -v apt-get >/dev/null || exit 90
 
 # CODENAME ADDRESS for each source of Debian. The world uses them, too, so it gets neither this
@@ -28,9 +28,9 @@ known=$(sources)
 if ! printf '%s\n' "$known" | grep -q "^$suite "; then # this machine is of another release
     known=$(printf '%s\n' "$known" | sed -E "s/^[a-z]+/$suite/" | awk '!seen[$1]++')
 fi
+security=$(printf '%s\n' "$known" | sed -n "s/^$suite-security //p")
 if [ -n "${EIDOLON_DEBIAN_MIRROR:-}" ]; then
-    known="$suite ${EIDOLON_DEBIAN_MIRROR%% *}
-$(printf '%s\n' "$known" | sed -n "/^$suite-security /p")"
+    known="$suite ${EIDOLON_DEBIAN_MIRROR%% *}"
 fi
 if ! printf '%s\n' "$known" | grep -q "^$suite "; then # as in third-party/fetch/mirror.py
     script=$(PATH=$PATH:/usr/sbin:/sbin && command -v debootstrap) || exit 91
@@ -38,9 +38,28 @@ if ! printf '%s\n' "$known" | grep -q "^$suite "; then # as in third-party/fetch
     [ -n "$mirror" ] || exit 91
     echo "apt's package lists name no mirror of Debian; using debootstrap's default, $mirror" >&2
     known="$suite $mirror
-$suite-updates $mirror
-$suite-security ${mirror%/}-security"
+$suite-updates $mirror"
 fi
+
+has_security() (
+    directory=$(mktemp -d)
+    trap 'rm -rf "$directory"' EXIT
+    PATH=$PATH:/usr/lib/apt
+    apt-helper -o APT::Sandbox::User=root download-file \
+        "${1%/}/dists/$suite-security/InRelease" "$directory/InRelease" >/dev/null 2>&1
+)
+# The order is that of third-party/fetch/mirror.py. An address of the variable or of apt must work.
+beside=$(printf '%s\n' "$known" | awk -v suite="$suite" '$1 == suite { print $2; exit }')
+beside=${beside%/}-security
+if [ -n "${EIDOLON_DEBIAN_SECURITY_MIRROR:-}" ]; then
+    security=${EIDOLON_DEBIAN_SECURITY_MIRROR%% *}
+elif [ -z "$security" ] || [ -n "${EIDOLON_DEBIAN_MIRROR:-}" ]; then
+    ! has_security "$beside" || security=$beside
+fi
+[ -n "$security" ] || echo "warning: no security archive of Debian is known, so this system gets" \
+    "no security fixes; add one to apt's sources, or set EIDOLON_DEBIAN_SECURITY_MIRROR" >&2
+known=$(printf '%s\n' "$known" | sed '/^[a-z]*-security /d'
+    printf '%s\n' "$security" | sed -n "s/^./$suite-security &/p")
 
 # Another distribution's apt does not trust Debian's keys. The world's does, and gets no signed-by.
 keyring=${EIDOLON_DEBIAN_KEYRING:-}
@@ -57,7 +76,7 @@ entries=$(for codename in $suite $suite-updates $suite-security; do
 done)
 
 packages=ca-certificates,curl,less,nano,netbase,procps,vim-tiny
-packages=$packages,dbus,libnss-systemd,logrotate,systemd-sysv
+packages=$packages,dbus,dbus-user-session,libnss-systemd,libpam-systemd,logrotate,systemd-sysv
 
 # With a desktop the further packages come in its run of apt, so that they use what it provides.
 install_desktop=true

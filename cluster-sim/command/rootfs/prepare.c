@@ -40,9 +40,9 @@ const struct command_option create_world_memory_option = {
 const struct command_option create_disk_option = {
     "--disk", "MIB", .help = "size of each node's disk, a sparse file", .fallback = "512"};
 
-#define KINDS                                                                                   \
-    "--system takes `debian`, `desktop`, `small`, a root file system as a directory or a tar, " \
-    "what `docker save` writes, or docker://IMAGE"
+#define KINDS                                                                           \
+    "--system takes `debian`, `debian13`, `desktop`, `small`, a root file system as a " \
+    "directory or a tar, what `docker save` writes, or docker://IMAGE"
 
 enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_DESKTOP, SOURCE_SMALL };
 
@@ -60,10 +60,10 @@ static enum source source_of(const char *name)
     if (stat(name, &facts) == 0 && (S_ISREG(facts.st_mode) || directory_may_be_system(name))) {
         return SOURCE_NAMED;
     }
-    return strcmp(name, "debian") == 0    ? SOURCE_DEBIAN
-           : strcmp(name, "desktop") == 0 ? SOURCE_DESKTOP
-           : strcmp(name, "small") == 0   ? SOURCE_SMALL
-                                          : SOURCE_NAMED;
+    return strcmp(name, "desktop") == 0      ? SOURCE_DESKTOP
+           : debian_release_of(name) != NULL ? SOURCE_DEBIAN
+           : strcmp(name, "small") == 0      ? SOURCE_SMALL
+                                             : SOURCE_NAMED;
 }
 
 /* `tar` is closed, and is `next` from now on. */
@@ -137,8 +137,11 @@ static const char *make_tar(const struct arguments *arguments, enum source sourc
     }
     struct stretch flat;
     const char *wrong = is_debian(source) ? scratch_new(tar) : open_named(path, tar);
-    if (wrong == NULL && is_debian(source)) {
-        return debian_write(arguments, source == SOURCE_DESKTOP ? path : "", tar);
+    if (wrong == NULL && source == SOURCE_DESKTOP) {
+        return debian_write(arguments, debian_release_of("desktop"), path, tar);
+    }
+    if (wrong == NULL && source == SOURCE_DEBIAN) {
+        return debian_write(arguments, debian_release_of(path), "", tar);
     }
     if (wrong != NULL || !container_is_in(*tar)) {
         return wrong;
@@ -217,6 +220,12 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
     TRY(sizes_check(&sizes));
     char text[SIZES_TEXT_BYTES];
     progress("%s", sizes_describe(&sizes, text));
+    const uint64_t promised_mib = sizes_promised_bytes(&sizes, 0) >> 20;
+    if (promised_mib > 0 && needed + promised_mib > size_mib - size_mib / 4) {
+        progress("warning: files have little room, as they leave programs %u MiB; a larger "
+                 "--size, or a --world-memory above half of it, gives them more",
+                 sizes.program_mib);
+    }
     options->world_memory_mib = size_mib;
     options->program_mib = sizes.program_mib;
     options->memory_mib = sizes.memory_mib;
@@ -336,7 +345,8 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
         TRY(own_file_find(OWN_FILE_DESKTOP, path));
     }
     scratch_choose(options->directory);
-    const char *wrong = make_tar(arguments, source, source == SOURCE_NAMED ? named : path,
+    const bool is_own_file = source == SOURCE_SMALL || source == SOURCE_DESKTOP;
+    const char *wrong = make_tar(arguments, source, is_own_file ? path : named,
                                  options->cpu_level == BOOT_CPU_V3, &tar, &config);
     wrong = wrong == NULL ? system_file_check(tar, &bytes) : wrong;
     wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;

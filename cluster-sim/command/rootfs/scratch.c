@@ -74,7 +74,7 @@ const char *scratch_new(struct stretch *made)
 const char *scratch_admit(const struct stretch *file, uint64_t bytes)
 {
     const uint64_t most = (uint64_t)ROOTFS_UNPACKED_MIB_MAX << 20;
-    return bytes <= most && file->bytes <= most - bytes
+    return bytes < most && file->bytes <= most - bytes
                ? NULL
                : fault("it is too large: unpacked it has more than %d MiB; leave something out, "
                        "and add it with `put` later",

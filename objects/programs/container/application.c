@@ -55,7 +55,7 @@ static struct list build(const struct specs *installed, const struct specs *inco
             continue;
         say("%s: creating its container", spec->name);
         list_add(&changed, spec->name);
-        store_build(specs_find(installed, spec->name), spec);
+        store_build(specs_find(installed, spec->name), spec, list_has(words, "renew="));
     }
     outdated_announce(installed, incoming, &changed);
     return changed;
@@ -141,6 +141,7 @@ int application_apply(int64_t timeout_s, const char *undo, const struct list *wo
     one_offs_remove(&(struct list){0}, &leaving, -1);
     one_off_take_service();
     control_halt(&installed, &stopping, words);
+    store_renew_volumes();
     edits_apply(&installed, &stopping);
     for (size_t at = 0; at < leaving.count; at++)
         remove_service(specs_find(&installed, leaving.items[at]), &incoming);

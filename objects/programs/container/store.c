@@ -76,7 +76,7 @@ static void explain_mount(const struct spec *old, const struct spec *spec, size_
     }
 }
 
-void store_build(const struct spec *old, const struct spec *spec)
+void store_build(const struct spec *old, const struct spec *spec, bool renews)
 {
     const struct list sources = spec_list(spec, "mount.source");
     path_make_directories(next_root(spec));
@@ -85,6 +85,8 @@ void store_build(const struct spec *old, const struct spec *spec)
     for (size_t i = 0; i < sources.count; i++) {
         const char *source = sources.items[i];
         explain_mount(old, spec, i);
+        if (renews && text_begins(source, "anonymous/") && file_exists(source))
+            source = text_of("incoming/%s", source);
         if (*source != 0 && !file_exists(source))
             path_make_directories(source);
         if (text_is_one_of("fill", spec_field(spec, "mount.flags", i)) &&
@@ -172,6 +174,16 @@ static void remove_volume(const char *path)
     say("deleted " CONTAINER_STORE "/%s", path);
 }
 
+void store_renew_volumes(void)
+{
+    const struct list names = directory_names("incoming/anonymous");
+    for (size_t i = 0; i < names.count; i++) {
+        const char *path = text_of("anonymous/%s", names.items[i]);
+        remove_volume(path);
+        file_move(text_of("incoming/%s", path), path);
+    }
+}
+
 static void remove_volumes_in(const struct specs *specs, const char *directory,
                               const struct list *services, const struct list *words)
 {
@@ -201,6 +213,7 @@ static void remove_volumes_in(const struct specs *specs, const char *directory,
 void store_remove_volumes(const struct list *services, const struct list *words)
 {
     const struct specs specs = specs_with_one_offs();
-    remove_volumes_in(&specs, "volumes", services, words);
+    if (!list_has(words, "anonymous="))
+        remove_volumes_in(&specs, "volumes", services, words);
     remove_volumes_in(&specs, "anonymous", services, &(struct list){0});
 }

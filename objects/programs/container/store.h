@@ -6,8 +6,10 @@
 
 /* Moves uploaded copies and binds, and their records, into place. */
 void store_take_incoming(void);
-/* Builds the service's next root file system, and its volumes, while `old`, if any, runs. */
-void store_build(const struct spec *old, const struct spec *spec);
+/* Builds the service's next root file system, and its volumes, while `old`, if any, runs.
+ * `renews`: also new anonymous volumes, which store_renew_volumes installs when it has stopped. */
+void store_build(const struct spec *old, const struct spec *spec, bool renews);
+void store_renew_volumes(void);
 /* Removes a stopped service's root file system, and installs the next one, if any. */
 void store_switch(const struct spec *spec);
 /* Removes incomplete, replaced and unreferenced files. Volumes stay. */

@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import tomllib
 
 import lab
 from compose_project import Project, layers
@@ -14,7 +15,12 @@ from sets import release
 
 DOCKER = """#!/bin/sh
 printf '%s\\n' "$@" >>"$XDG_CACHE_HOME/calls"
-[ "$1" = build ] || /bin/cp "$XDG_CACHE_HOME/web.tar" "${2#--output=}"
+[ "$1" = save ] && exec /bin/cat "$XDG_CACHE_HOME/web.tar"
+{ /bin/cat; echo " $EIDOLON_SECRET_0"; } >"$XDG_CACHE_HOME/given"
+"""
+BUILDAH = """#!/bin/sh
+/bin/cp "${1#--registries-conf=}" "$XDG_CACHE_HOME/given"
+exit 1
 """
 DOCKERFILE = """FROM base AS wanted
 ARG WORD
@@ -44,7 +50,9 @@ class Build(lab.TestCase):
         subprocess.run([f"{lab.ROOT}/third-party/setup.sh", "packages-compose"], check=True)
         self.project.write("storage.conf", f'[storage]\ndriver = "vfs"\n'
                            f'graphroot = "{self.top}/graph"\nrunroot = "{self.top}/run"\n')
-        self.project.write("registries.conf", '[[registry]]\nprefix = "docker.io"\n'
+        self.project.write("registries.conf", 'short-name-mode = "enforcing"\n'
+                           'unqualified-search-registries = ["localhost", "docker.io"]\n'
+                           '[[registry]]\nprefix = "docker.io"\n'
                            f'location = "{registry.address}"\ninsecure = true\n')
         self.environment |= {"CONTAINERS_STORAGE_CONF": f"{self.top}/storage.conf",
                              "CONTAINERS_REGISTRIES_CONF": f"{self.top}/registries.conf",
@@ -88,24 +96,41 @@ class Build(lab.TestCase):
         self.command("compose", "c", "up", "-d", code=FAILED, says=["`buildah build` ended"])
         self.assertEqual(self.shown("web"), ["file", "three"])
 
-    def test_docker_serves_without_buildah_and_one_of_them_is_needed(self):
+    def stand_in(self, name, script):
+        self.project.write(f"bin/{name}", script)
+        (self.top / "bin" / name).chmod(0o755)
+
+    def test_buildah_searches_only_docker_hub(self):
+        self.project.describe({"web": {"image": None, "build": "."}})
+        self.project.write("registries.conf", 'unqualified-search-registries = [\n"a", "b"]\n'
+                           '[[registry]]\nlocation = "mirror"\n')
+        self.stand_in("buildah", BUILDAH)
+        self.environment |= {"PATH": f"{self.top}/bin",
+                             "CONTAINERS_REGISTRIES_CONF": f"{self.top}/registries.conf"}
+        self.command("compose", "c", "build", code=FAILED, says=["`buildah build` ended"])
+        given = tomllib.loads((self.top / "given").read_text())
+        self.assertEqual((given["unqualified-search-registries"], given["registry"]),
+                         (["docker.io"], [{"location": "mirror"}]))
+
+    def test_docker_is_preferred_and_needs_no_file_of_the_cache(self):
         self.project.describe(
-            {"web": {"image": None, "build": {"args": {"A": "b c"}, "secrets": ["token"]}}},
+            {"web": {"image": None, "build": {"args": {"A": "b c"}, "secrets": ["token"],
+                                              "dockerfile_inline": "FROM scratch"}}},
             name="shop", secrets={"token": {"environment": "TOKEN"}})
         (self.top / "bin").mkdir()
         (self.top / "bin/skopeo").symlink_to(shutil.which("skopeo"))
         self.environment |= {"PATH": f"{self.top}/bin", "TOKEN": "hidden"}
         self.command("up", "c", code=FAILED, says=["compose.yaml:", "apt-get install buildah"])
         self.assertFalse(os.path.exists(self.app.directory))
-        self.project.write("bin/docker", DOCKER)
-        (self.top / "bin/docker").chmod(0o755)
+        self.stand_in("docker", DOCKER)
+        self.stand_in("buildah", BUILDAH)
         self.project.write("lab/other/node1/boot.conf", "")
         self.project.write(".dockerignore", "*\n!lab\n")
         self.command("compose", "c", "build", code=FAILED, says=["add the line `lab/other`"])
         self.project.write(".dockerignore", "/lab/\n")
         self.command("compose", "c", "build", "--no-cache", "--pull", says=["built shop-web"])
         self.assertRegex(";".join((self.top / "calls").read_text().splitlines()),
-                         "^build;[^;]*;--tag=shop-web;--build-arg=A=b c;--no-cache;--pull;"
-                         "--platform=linux/amd64;--secret=id=token,src=[^;]*/secret-0;"
-                         f"{self.top};save;--output=image.tar;shop-web:latest$")
-        self.assertEqual(list(self.top.rglob("secret-0")), [])
+                         "^build;--tag=shop-web;--build-arg=A=b c;--no-cache;--pull;"
+                         "--platform=linux/amd64;--file=-;--secret=id=token,env=EIDOLON_SECRET_0;"
+                         f"{self.top};save;shop-web:latest$")
+        self.assertEqual((self.top / "given").read_text(), "FROM scratch hidden\n")

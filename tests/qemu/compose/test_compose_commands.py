@@ -69,10 +69,29 @@ class Grammar(Commands):
         self.assertEqual((service["command"], service["environment"]), (texts, {"FROM": "file"}))
         self.assertEqual(self.model("-f -", stdin=self.compose("config")), self.model())
 
+    def test_config_omits_a_dependency_on_a_service_that_it_omits(self):
+        optional = {"condition": "service_started", "required": False}
+        self.project.describe({"a": {"depends_on": {"b": optional, "c": optional}},
+                               "b": {"profiles": ["x"]}, "c": {"depends_on": {"b": optional}}})
+        self.assertEqual([list(each.get("depends_on", "-"))
+                          for each in self.model()["services"].values()], [["-"], ["c"]])
+        self.assertIn("b", self.model("--profile x")["services"]["a"]["depends_on"])
+
+    def test_config_writes_a_file_but_none_of_a_cluster(self):
+        self.project.describe({"a": {}})
+        printed = self.compose("config")
+        self.assertEqual(self.compose("config -o compose.yaml"), "")
+        self.assertEqual((self.project.directory / "compose.yaml").read_text(), printed)
+        self.compose("config -o none/file", code=FAILED, says=["none/file"])
+        self.compose("config -o /dev/full", code=FAILED, says=["No space"])
+        self.assertExit(lab.eidolon("create", "c", folder=self.project.directory,
+                                    environment=lab.UNBORN), OK)
+        self.compose("config -o c/cluster", code=FAILED, says=["own files"])
+
     def test_what_cannot_be_honoured_is_refused_by_name(self):
         self.project.describe({"a": {}, "b": {}})
         for line, code, text in (
-                ("up --scale a=2", USAGE, "--scale is not"), ("up -dV", USAGE, "--renew-anon"),
+                ("up --scale a=2", USAGE, "--scale is not"), ("up -dw", USAGE, "--watch"),
                 ("up -dz", USAGE, "no option -dz"), ("up -dt", USAGE, "needs a value"),
                 ("up -dtx", USAGE, "not `x`"), ("up -d=maybe", USAGE, "takes no value"),
                 ("up -d --exit-code-from a", USAGE, "incompatible"), ("pause", USAGE, "use `stop`"),
@@ -188,6 +207,20 @@ class LifeCycle(Commands):
                               volumes={"a": {"external": True}, "b": {}})
         self.compose("down -v")
         self.assertEqual(self.app.command("shell", "--", "ls", f"{STORE}/volumes"), "a\n")
+
+    def test_rm_and_up_delete_only_anonymous_volumes_on_request(self):
+        self.project.describe({"web": {"volumes": ["named:/a", "/b", "/bin"]}},
+                              volumes={"named": {}})
+        for lines, left in (([], "/a/x /b/x"), (["rm -fs"], "/a/x /b/x"), (["rm -fsv"], "/a/x"),
+                            (["up -dyV"], "/a/x")):
+            self.compose("up -d")
+            self.sh("web", "touch /a/x /b/x")
+            for line in *lines, "up -d":
+                self.compose(line)
+            self.assertEqual(self.sh("web", "echo $(find /a /b -type f)"), left, lines)
+        self.await_log("web", "web serves")
+        self.assertIn("\033[", self.eidolon("compose", "--ansi", "always", "logs"))
+        self.assertNotIn("\033[", self.eidolon("compose", "--ansi", "never", "logs"))
 
     def test_a_changed_job_fails_up_although_its_dependent_runs(self):
         def describe(command, restart):

@@ -133,7 +133,14 @@ class Data(lab.TestCase):
         self.assertIn("escape/owned", facts(self.compose("cp", "-L", "web:/escape", "-").stdout))
         self.compose("cp", "web:/var/tree/.", "tree/sub")
         self.assertEqual((self.top / "tree/sub/sub/file").read_text(), "text")
+        self.project.write("large/huge", "")
+        os.truncate(self.top / "large/huge", 8 << 30)
+        (self.top / "link").symlink_to("large")
+        self.compose("cp", "link", "web:/")
         for words, code, says in ((("web:/absent", "."), FAILED, "No such file"),
+                                  (("large/huge", "web:/"), FAILED, "size is 128 MiB"),
+                                  (("large", "web:/"), FAILED, "size is 128 MiB"),
+                                  (("-L", "link", "web:/var"), FAILED, "size is 128 MiB"),
                                   (("absent", "web:/"), FAILED, "No such file"),
                                   (("c", "web:/"), FAILED, "cluster's directory"),
                                   (("web:/settings", "c/cluster"), FAILED, "protected"),

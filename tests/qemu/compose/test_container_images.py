@@ -1,5 +1,6 @@
 """Pulling container images, their cache, and a container's root made from one. No node runs."""
 
+import gzip
 import itertools
 import json
 import os
@@ -292,6 +293,23 @@ class Transports(ImageCase):
             subprocess.run(["skopeo", "copy", "-q", source, name], cwd=self.top, check=True)
             source = name
             self.assertEqual(self.unpack(name, policy="never"), [padded(b"base"), padded(b"one")])
+
+    def test_docker_s_store_is_read_by_its_own_command(self):
+        """The stand-in saves as Docker does with containerd's store: compressed, by digest."""
+        blobs = [configuration([BASE, ONE]), gzip.compress(BASE), gzip.compress(ONE)]
+        names = [f"blobs/sha256/{digest(blob)}" for blob in blobs]
+        manifest = [{"Config": names[0], "RepoTags": ["a:latest"], "Layers": names[1:]}]
+        (self.top / "saved").write_bytes(tar(
+            *map(member, names, blobs), member("manifest.json", json.dumps(manifest).encode())))
+        (self.top / "docker").write_text(
+            f'#!/bin/sh\necho "$*" >>{self.top}/calls\n'
+            f'[ "$2" = a:latest ] && exec cat {self.top}/saved\necho No such image >&2; exit 1\n')
+        (self.top / "docker").chmod(0o755)
+        self.environment["PATH"] = f"{self.top}:{os.environ['PATH']}"
+        self.assertEqual(self.unpack("docker-daemon:a"), [padded(b"base"), padded(b"one")])
+        self.fetch("docker-daemon:b:1", fails="(?s)No such image.*`docker save` ended")
+        self.fetch("docker-daemon:--output=x", fails="not a valid image name")
+        self.assertEqual((self.top / "calls").read_text(), "save a:latest\nsave b:1\n")
 
     def test_only_an_unchanged_archive_is_not_read_again(self):
         name, path = self.archive([ONE]), self.top / "image.tar"

@@ -89,7 +89,7 @@ const struct command compose_build = {
     .form = "[OPTIONS] [SERVICE...]",
     .summary = "build the services' images with buildah or docker",
     .details = "The images are built on your workstation, and the next `up` uses them. If both "
-               "programs are installed, EIDOLON_BUILDER=docker chooses docker.",
+               "programs are installed, docker is used, unless EIDOLON_BUILDER=buildah.",
     .options = {&argument_option, &no_cache_option, &pull_option, &quiet_option, &ssh_option,
                 &dependencies_option, &builder_option, &push_option, &check_option, &print_option,
                 &memory_option},

@@ -1,10 +1,14 @@
 /* `compose config` and `compose version`, which need no cluster. */
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/base/replacement.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/output.h"
 #include "cluster-sim/command/compose/choice.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "include/check.h"
@@ -22,8 +26,8 @@ static const struct command_option profiles_option = {"--profiles",
                                                       .help = "print the names of the profiles"};
 static const struct command_option format_option = {"--format", "yaml|json",
                                                     .help = "output format", .fallback = "yaml"};
-static const struct command_option file_option = {"--output", .letter = 'o',
-                                                  .refused = "redirect standard output"};
+static const struct command_option file_option = {
+    "--output", "FILE", .letter = 'o', .help = "write to this file", .fallback = "standard output"};
 static const struct command_option short_option = {"--short", .help = "print only the number"};
 
 /* Whether every version of YAML reads it as this string without quotes. */
@@ -91,6 +95,22 @@ static void print_yaml(json_t *value, int indent)
     }
 }
 
+/* Docker Compose refuses even an optional dependency on a service that the document lacks. */
+static void drop_absent_dependencies(const struct plan *plan, json_t *service)
+{
+    json_t *needs = json_object_get(service, "depends_on");
+    for (void *at = json_object_iter(needs); at != NULL;) {
+        const char *name = json_object_iter_key(at);
+        at = json_object_iter_next(needs, at);
+        if (plan_find(plan, name) == NULL) {
+            json_object_del(needs, name);
+        }
+    }
+    if (!has_children(needs)) {
+        json_object_del(service, "depends_on");
+    }
+}
+
 /* With the plan's services only, and their `env_file` resolved. */
 static void print_document(const struct plan *plan, json_t *document, bool is_json)
 {
@@ -100,6 +120,7 @@ static void print_document(const struct plan *plan, json_t *document, bool is_js
         json_t *written = json_object_get(json_object_get(document, "services"), service->name);
         json_t *variables = json_object_get(service->file, "environment");
         json_object_del(written, "env_file");
+        drop_absent_dependencies(plan, written);
         if (has_children(variables)) {
             json_object_set(written, "environment", variables);
         }
@@ -136,19 +157,12 @@ static void print_profiles(json_t *services)
     json_decref(all);
 }
 
-static enum outcome config_command(struct compose *compose, const struct arguments *arguments)
+static void print_config(const struct compose *compose, const struct arguments *arguments)
 {
-    static struct up_request request;
-    struct plan *plan = compose->plan;
+    const struct plan *plan = compose->plan;
     const char *format = arguments_option(arguments, &format_option);
     const bool wants_names = arguments_has(arguments, &services_option);
-    request.services = compose_words(arguments);
-    TRY(compose_read(compose, request.services));
     json_t *document = json_object_get(compose->source.found, "document");
-    plan->request = &request;
-    plan->project = compose->project;
-    choice_make(plan);
-    choice_narrow(plan);
     if (wants_names || arguments_has(arguments, &images_option)) {
         for (size_t at = 0; at < plan->count; at++) {
             puts(wants_names ? plan->services[at].name
@@ -161,6 +175,46 @@ static enum outcome config_command(struct compose *compose, const struct argumen
     } else if (!arguments_has(arguments, &quiet_option)) {
         print_document(plan, document, format != NULL && strcmp(format, "json") == 0);
     }
+}
+
+/* The file may be the project's own, so it is replaced only by a complete one. */
+static enum outcome write_config(const struct compose *compose, const struct arguments *arguments,
+                                 const char *name)
+{
+    char path[2 * PATH_MAX], here[PATH_MAX];
+    struct replacement file;
+    const bool is_relative = *name != '/' && getcwd(here, sizeof here) != NULL;
+    (void)snprintf(path, sizeof path, "%s%s%s", is_relative ? here : "", is_relative ? "/" : "",
+                   name);
+    TRY(output_check(path));
+    int error = replacement_open(&file, path, 0666);
+    if (error == 0 && dup2(file.descriptor, STDOUT_FILENO) < 0) {
+        error = errno;
+    }
+    if (error == 0) {
+        print_config(compose, arguments);
+        error = fflush(stdout) != 0 ? errno : ferror(stdout) ? EIO : 0;
+    }
+    error = replacement_close(&file, error);
+    return error == 0 ? OUTCOME_OK
+                      : outcome_fail(OUTCOME_FAILED, "cannot write %s: %s", name, strerror(error));
+}
+
+static enum outcome config_command(struct compose *compose, const struct arguments *arguments)
+{
+    static struct up_request request;
+    struct plan *plan = compose->plan;
+    const char *output = arguments_option(arguments, &file_option);
+    request.services = compose_words(arguments);
+    TRY(compose_read(compose, request.services));
+    plan->request = &request;
+    plan->project = compose->project;
+    choice_make(plan);
+    choice_narrow(plan);
+    if (output != NULL && strcmp(output, "-") != 0 && !arguments_has(arguments, &quiet_option)) {
+        return write_config(compose, arguments, output);
+    }
+    print_config(compose, arguments);
     return OUTCOME_OK;
 }
 

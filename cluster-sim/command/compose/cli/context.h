@@ -10,6 +10,7 @@
 struct compose {
     const char *directory; /* DIR */
     const char *what;      /* as "compose up", for messages */
+    const char *ansi;      /* --ansi, or NULL */
     const struct command *command;
     struct project_source source; /* from the global options */
     struct cluster *cluster;      /* zeros until it is entered */

@@ -1,12 +1,16 @@
 /* `compose cp`. The receiver applies Docker's rules (objects/programs/file_stream/unpack.h). */
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/data/transfer.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/container_store.h"
+#include "objects/programs/file_stream/walk.h"
 
 static const struct command_option archive_option = {"--archive", .letter = 'a',
                                                      .help = "keep the files' owners"};
@@ -48,10 +52,39 @@ static bool is_free_name(int directory, const char *name)
            files_refuse_reserved(path) == OUTCOME_OK;
 }
 
-static enum outcome upload(const struct copy *copy)
+static enum outcome check_size(const struct cluster *cluster, const char *name, off_t bytes)
+{
+    const char *too_large = input_limit_check(cluster, (uint64_t)bytes);
+    return too_large == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "%s was not copied: %s", name, too_large);
+}
+
+/* The copy itself reports what cannot be read. */
+static enum walk_step check_entry(void *cluster, struct walk_entry *entry)
+{
+    if (entry->error != 0 || (S_ISDIR(entry->facts.st_mode) && cluster_is_directory(entry->path))) {
+        return WALK_SKIP;
+    }
+    return check_size(cluster, entry->path, entry->facts.st_size) == OUTCOME_OK ? WALK_CONTINUE
+                                                                                : WALK_STOP;
+}
+
+static enum outcome upload(struct cluster *cluster, const struct copy *copy)
 {
     const struct pack_source source = {copy->local, copy->follows, leave_out_clusters};
+    const struct walk check = {.visit = check_entry, .context = cluster};
     struct data_transfer transfer = copy->transfer;
+    struct stat facts;
+    char real[PATH_MAX];
+    if (copy->is_tar) {
+        TRY(check_size(cluster, "the archive",
+                       fstat(transfer.tar, &facts) == 0 ? facts.st_size : 0));
+    } else if (!walk_tree(&check, copy->follows && realpath(copy->local, real) != NULL
+                                      ? real
+                                      : copy->local)) {
+        return OUTCOME_FAILED;
+    }
     transfer.words = (const char *[]){CONTAINER_RUNTIME,
                                       "receive",
                                       copy->service,
@@ -125,7 +158,7 @@ static enum outcome copy_files(struct compose *compose, const struct arguments *
     TRY(find_container(compose, copy.service));
     TRY(data_resolve(compose->cluster, local, copy.local));
     copy.transfer.top = data_top_name(is_upload ? copy.local : copy.remote);
-    return is_upload ? upload(&copy) : download(&copy);
+    return is_upload ? upload(compose->cluster, &copy) : download(&copy);
 }
 
 const struct command compose_cp = {

@@ -17,8 +17,7 @@ static const struct command_option force_option = {
 static const struct command_option stop_option = {"--stop", .letter = 's',
                                                   .help = "also remove running containers"};
 static const struct command_option anonymous_option = {
-    "--volumes", .letter = 'v',
-    .refused = "`down -v SERVICE` deletes a service's volumes, but also its named ones"};
+    "--volumes", .letter = 'v', .help = "also delete their anonymous volumes"};
 
 static bool is_meant(const struct compose *compose, const char *const *named, const char *name)
 {
@@ -140,7 +139,11 @@ static enum outcome rm_command(struct compose *compose, const struct arguments *
             json_object_set(chosen, name, service);
         }
     }
-    return remove_chosen(compose, chosen, false, NULL);
+    const bool deletes = arguments_has(arguments, &anonymous_option);
+    json_t *options = json_array();
+    runtime_add(options, "volume", deletes ? "" : NULL); /* no named one may go */
+    runtime_add(options, "anonymous", deletes ? "" : NULL);
+    return remove_chosen(compose, chosen, deletes, options);
 }
 
 const struct command compose_down = {

@@ -46,8 +46,10 @@ enum outcome compose_logs_print(const struct cluster *cluster, const struct logs
     call_add_flag(&call, "attached", request->is_attached);
     call_add_flag(&call, "times", request->timestamps);
     call_add_flag(&call, "prefix", !request->no_prefix);
-    call_add_flag(&call, "color",
-                  !request->no_color && getenv("NO_COLOR") == NULL && isatty(STDOUT_FILENO));
+    const bool has_color = request->ansi == NULL || strcmp(request->ansi, "auto") == 0
+                               ? getenv("NO_COLOR") == NULL && isatty(STDOUT_FILENO)
+                               : strcmp(request->ansi, "always") == 0;
+    call_add_flag(&call, "color", has_color && !request->no_color);
     const int code = call_run(&call);
     if (code == 0 || code == CONTAINER_FAILED || code == SHELL_FAILED || code == 128 + SIGPIPE) {
         return code == 0 ? OUTCOME_OK : OUTCOME_FAILED;
@@ -88,6 +90,7 @@ static enum outcome run_logs(struct compose *compose, const struct arguments *ar
     struct logs_request request = {.services = arguments->words,
                                    .count = arguments->word_count,
                                    .follows = arguments_has(arguments, &follow_option),
+                                   .ansi = compose->ansi,
                                    .timestamps = arguments_has(arguments, &timestamps_option),
                                    .no_prefix = arguments_has(arguments, &no_prefix_option),
                                    .no_color = arguments_has(arguments, &no_color_option)};

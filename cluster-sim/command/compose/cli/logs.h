@@ -12,6 +12,7 @@ struct logs_request {
     int64_t since_ms, until_ms; /* since 1970, by the world's clock; 0: no bound */
     bool follows;               /* until none of the containers runs */
     bool is_attached;           /* only since each was last started, and with all exit codes */
+    const char *ansi;           /* --ansi, or NULL */
     bool timestamps, no_prefix, no_color;
 };
 

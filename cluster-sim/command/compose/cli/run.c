@@ -50,7 +50,6 @@ static const struct command_option refused[] = {
     {"--cap-drop", .refused = "set `cap_drop` in the file"},
     {"--env-from-file", .refused = "use -e, or `env_file` in the file"},
     {"--label", .letter = 'l', .refused = "containers have no labels; use --name"},
-    {"--quiet", .letter = 'q', .refused = "progress goes to standard error; redirect that"},
 };
 
 enum { NAME_BYTES_MAX = 63 }; /* it is also the host name */
@@ -216,7 +215,7 @@ const struct command compose_run = {
                 &build_option,    &pull_option,         &quiet_pull_option, &compose_orphans_option,
                 &up_nodes_option, &up_size_option,      &up_memory_option,  &up_cpu_option,
                 &up_accel_option, &refused[0],          &refused[1],        &refused[2],
-                &refused[3],      &refused[4],          &refused[5]},
+                &refused[3],      &refused[4]},
     .example = "compose shop run --rm web ls /",
     .in_project = run_command,
 };

@@ -4,12 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/nearest.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/source.h"
 #include "cluster-sim/command/state/files.h"
 
-extern const struct command compose_logs, compose_exec, compose_run;
+extern const struct command cmd_compose, compose_logs, compose_exec, compose_run;
 extern const struct command compose_up_command;
 extern const struct command compose_down, compose_ps, compose_start, compose_stop, compose_restart,
     compose_kill, compose_create, compose_rm, compose_pull, compose_config, compose_port,
@@ -55,18 +56,14 @@ static const struct command_option directory_option = {"--project-directory", "P
                                                        .fallback = "the first file's directory"};
 static const struct command_option progress_option = {
     "--progress", "auto|plain", .help = "progress is always plain text", .fallback = "auto"};
-static const struct command_option ansi_option = {"--ansi",
-                                                  .refused = "use --no-color after `up` or `logs`"};
+static const struct command_option ansi_option = {
+    "--ansi", "never|always|auto", .help = "when logs have colors", .fallback = "auto"};
 static const struct command_option dry_run_option = {"--dry-run",
                                                      .refused = "check the file with `config`"};
 
 const struct command *compose_find(const char *name)
 {
-    const struct command *const *command = subcommands;
-    while (*command != NULL && strcmp(strrchr((*command)->name, ' ') + 1, name) != 0) {
-        command++;
-    }
-    return *command;
+    return arguments_subcommand(&cmd_compose, name);
 }
 
 void compose_hint(const struct arguments *arguments)
@@ -83,7 +80,7 @@ void compose_hint(const struct arguments *arguments)
     }
 }
 
-static enum outcome refuse(const char *directory, const char *name)
+enum outcome compose_refuse(const char *directory, const char *name)
 {
     for (size_t at = 0; at < sizeof missing / sizeof *missing; at++) {
         if (strcmp(missing[at].name, name) == 0) {
@@ -91,9 +88,19 @@ static enum outcome refuse(const char *directory, const char *name)
                                 missing[at].advice);
         }
     }
+    struct nearest nearest = {0};
+    for (const struct command *const *at = subcommands; *at != NULL; at++) {
+        const char *known = strrchr((*at)->name, ' ') + 1;
+        nearest_offer(&nearest, name, known, known);
+    }
+    if (nearest.count > 0 && compose_find(directory) == NULL) {
+        return outcome_fail(OUTCOME_USAGE, "`compose` has no subcommand `%s`; did you mean %s?",
+                            name, nearest.text);
+    }
     return outcome_fail(
         OUTCOME_USAGE, "`compose` has no subcommand `%s`%s; see: %s help compose", name,
-        compose_find(directory) != NULL ? " (the cluster's directory comes first)" : "",
+        compose_find(directory) != NULL ? " (DIR is missing: the cluster's directory comes first)"
+                                        : "",
         command_name());
 }
 
@@ -120,14 +127,18 @@ enum outcome compose_dispatch(const struct arguments *arguments,
     compose.directory = arguments_word(arguments, 0);
     compose.command = compose_find(arguments_word(arguments, 1));
     if (compose.command == NULL) {
-        return refuse(compose.directory, arguments_word(arguments, 1));
+        return compose_refuse(compose.directory, arguments_word(arguments, 1));
     }
     TRY(arguments_take(&inner, compose.command, arguments->rest_count, arguments->rest));
     if (inner.help) {
         print_help(compose.command);
         return OUTCOME_OK;
     }
+    if (inner.quiet) {
+        progress_hold();
+    }
     (void)snprintf(what, sizeof what, "compose %s", arguments_word(arguments, 1));
+    compose.ansi = arguments_option(arguments, &ansi_option);
     compose.source.name = arguments_option(arguments, &name_option);
     compose.source.directory = arguments_option(arguments, &directory_option);
     TRY(check_name(compose.source.name));

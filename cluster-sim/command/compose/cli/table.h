@@ -7,6 +7,9 @@
 /* NULL: there is no such subcommand. */
 const struct command *compose_find(const char *name);
 
+/* `name`, which follows `directory`, is no subcommand. Reports that, and returns USAGE. */
+enum outcome compose_refuse(const char *directory, const char *name);
+
 /* After a usage error: names the subcommand of the same name, if DIR has had an application. */
 void compose_hint(const struct arguments *arguments);
 

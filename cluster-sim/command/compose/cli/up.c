@@ -62,7 +62,9 @@ static const struct command_option scale_option = {
     "--scale", .refused = "a service has one container; define several services"};
 static const struct command_option renew_option = {
     "--renew-anon-volumes", .letter = 'V',
-    .refused = "`down -v SERVICE` deletes a service's volumes, but also its named ones"};
+    .help = "replace the containers, and delete their anonymous volumes"};
+static const struct command_option assume_yes_option = {
+    "--yes", .letter = 'y', .help = "as in Docker; there are never any questions"};
 static const struct command_option watch_option = {"--watch", .letter = 'w',
                                                    .refused = "run `up -d` after a change"};
 
@@ -107,7 +109,12 @@ static enum outcome take_up_request(const struct arguments *arguments, struct up
     TRY(exclude(arguments, &abort_option, &failure_option));
     TRY(exclude(arguments, &no_start_option, &compose_wait_option));
     TRY(exclude(arguments, &force_deps_option, &no_recreate_option));
+    TRY(exclude(arguments, &renew_option, &no_recreate_option));
     TRY(take_request(arguments, request));
+    request->renews_volumes = arguments_has(arguments, &renew_option);
+    if (request->renews_volumes) {
+        request->recreate = UP_RECREATE_NAMED;
+    }
     if (arguments_has(arguments, &force_deps_option)) {
         request->recreate =
             request->recreate == UP_RECREATE_NAMED ? UP_RECREATE_ALL : UP_RECREATE_DEPENDENCIES;
@@ -173,6 +180,7 @@ static enum outcome follow(const struct compose *compose, const struct arguments
     struct logs_request request = {.services = shown,
                                    .follows = true,
                                    .is_attached = true,
+                                   .ansi = compose->ansi,
                                    .timestamps = arguments_has(arguments, &timestamps_option),
                                    .no_prefix = arguments_has(arguments, &no_prefix_option),
                                    .no_color = arguments_has(arguments, &no_color_option)};
@@ -272,38 +280,17 @@ const struct command compose_up_command = {
     .summary = "create or update the services, and start them",
     .details = "Creates and starts the cluster if needed. Without -d or --wait it shows the output "
                "of the services until they have exited, and Ctrl-C stops them.",
-    .options = {&detach_option,
-                &compose_wait_option,
-                &compose_wait_timeout_option,
-                &pull_option,
-                &quiet_pull_option,
-                &build_option,
-                &no_build_option,
-                &force_option,
-                &force_deps_option,
-                &no_recreate_option,
-                &no_deps_option,
-                &no_start_option,
-                &compose_orphans_option,
-                &compose_grace_option,
-                &abort_option,
-                &failure_option,
-                &code_option,
-                &attach_option,
-                &no_attach_option,
-                &attach_deps_option,
-                &no_color_option,
-                &no_prefix_option,
-                &timestamps_option,
-                &up_replace_option,
-                &compose_listen_option,
-                &up_nodes_option,
-                &up_size_option,
-                &up_memory_option,
-                &up_cpu_option,
-                &up_accel_option,
-                &scale_option,
-                &renew_option,
+    .options = {&detach_option,        &compose_wait_option, &compose_wait_timeout_option,
+                &pull_option,          &quiet_pull_option,   &build_option,
+                &no_build_option,      &force_option,        &force_deps_option,
+                &no_recreate_option,   &renew_option,        &assume_yes_option,
+                &no_deps_option,       &no_start_option,     &compose_orphans_option,
+                &compose_grace_option, &abort_option,        &failure_option,
+                &code_option,          &attach_option,       &no_attach_option,
+                &attach_deps_option,   &no_color_option,     &no_prefix_option,
+                &timestamps_option,    &up_replace_option,   &compose_listen_option,
+                &up_nodes_option,      &up_size_option,      &up_memory_option,
+                &up_cpu_option,        &up_accel_option,     &scale_option,
                 &watch_option},
     .example = "compose shop up -d",
     .in_project = up_command,
@@ -314,7 +301,7 @@ const struct command compose_create = {
     .form = "[OPTIONS] [SERVICE...]",
     .summary = "create the containers without starting them",
     .options = {&pull_option, &quiet_pull_option, &build_option, &no_build_option, &force_option,
-                &no_recreate_option, &compose_orphans_option, &scale_option},
+                &no_recreate_option, &compose_orphans_option, &assume_yes_option, &scale_option},
     .example = "compose shop create",
     .in_project = create_command,
 };

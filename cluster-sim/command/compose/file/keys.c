@@ -1,35 +1,12 @@
 #include "cluster-sim/command/compose/file/keys.h"
 
-#include <ctype.h>
 #include <string.h>
-#include <sys/param.h>
 
+#include "cluster-sim/command/base/nearest.h"
 #include "cluster-sim/command/compose/file/array.h"
 #include "cluster-sim/command/compose/file/message.h"
 #include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
-
-enum { COMPARED_BYTES_MAX = 32, TYPOS_MAX = 2 };
-
-/* The Levenshtein distance of the first bytes; case does not count in `written`. */
-static size_t distance(const char *written, const char *known)
-{
-    size_t row[COMPARED_BYTES_MAX + 1];
-    const size_t columns = strnlen(known, COMPARED_BYTES_MAX);
-    for (size_t column = 0; column <= COMPARED_BYTES_MAX; column++) {
-        row[column] = column;
-    }
-    for (size_t index = 0; index < COMPARED_BYTES_MAX && written[index] != 0; index++) {
-        size_t diagonal = row[0]++;
-        for (size_t column = 1; column <= columns; column++) {
-            const size_t replaced =
-                diagonal + (tolower((unsigned char)written[index]) != known[column - 1]);
-            diagonal = row[column];
-            row[column] = MIN(replaced, MIN(row[column], row[column - 1]) + 1);
-        }
-    }
-    return row[columns];
-}
 
 static void check_known(const struct item *item, const struct key *keys)
 {
@@ -39,11 +16,11 @@ static void check_known(const struct item *item, const struct key *keys)
         }
     }
     const char *nearest = NULL;
-    size_t least = MIN(TYPOS_MAX, strlen(item->key) / 2) + 1;
+    unsigned least = NEAREST_NONE;
     for (const struct key *key = keys; key->name != NULL; key++) {
-        const size_t typos = distance(item->key, key->name);
-        if (typos < least) {
-            least = typos;
+        const unsigned distance = nearest_distance(item->key, key->name);
+        if (distance < least) {
+            least = distance;
             nearest = key->name;
         }
     }

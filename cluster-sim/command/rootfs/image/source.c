@@ -8,11 +8,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/outcome.h"
+#include "cluster-sim/command/rootfs/image/docker.h"
 #include "cluster-sim/command/rootfs/limits.h"
 
 enum { NAME_BYTES = PATH_MAX + 160 };
 
+#define DAEMON "docker-daemon:"
 #define NEVER_PULLED "and its pull policy is `never`: allow it to be pulled"
 
 /* --- The manifest --- */
@@ -152,6 +155,29 @@ static bool name_archive(const struct image_source *source, char name[NAME_BYTES
     return true;
 }
 
+/* Without the command `docker`, skopeo asks the daemon. */
+static void prefer_docker(struct image_source *source)
+{
+    const char *text = source->reference.text;
+    if (strncmp(text, DAEMON, strlen(DAEMON)) != 0 || text[strlen(DAEMON)] == 0 ||
+        !file_in_path("docker")) {
+        return;
+    }
+    text_copy(source->docker_name, sizeof source->docker_name, text + strlen(DAEMON));
+    source->reference = (struct reference){.text = "docker-archive:" DOCKER_SAVED};
+    source->skopeo.directory = source->cache.work;
+}
+
+/* The archive lasts until the work directory is cleared. */
+static const char *save_from_docker(const struct image_source *source)
+{
+    char path[CACHE_PATH_BYTES];
+    (void)snprintf(path, sizeof path, "%s/" DOCKER_SAVED, source->cache.work);
+    return source->docker_name[0] == 0 || access(path, F_OK) == 0
+               ? NULL
+               : docker_save(&source->cache, source->docker_name);
+}
+
 static const char *inspect_local(struct image_source *source)
 {
     char name[NAME_BYTES], *text;
@@ -163,7 +189,8 @@ static const char *inspect_local(struct image_source *source)
     if (source->configuration != NULL) {
         return NULL;
     }
-    const char *wrong = skopeo_read_configuration(&source->skopeo, &text, &bytes);
+    const char *wrong = save_from_docker(source);
+    wrong = wrong == NULL ? skopeo_read_configuration(&source->skopeo, &text, &bytes) : wrong;
     if (wrong != NULL) {
         return wrong;
     }
@@ -188,7 +215,8 @@ static const char *copy_local(struct image_source *source)
 {
     char path[CACHE_PATH_BYTES];
     struct digest id;
-    const char *wrong = skopeo_copy(&source->skopeo);
+    const char *wrong = save_from_docker(source);
+    wrong = wrong == NULL ? skopeo_copy(&source->skopeo) : wrong;
     if (wrong != NULL) {
         return wrong;
     }
@@ -258,6 +286,7 @@ const char *source_open(struct image_source *source, const char *reference, cons
     if (wrong != NULL) {
         return wrong;
     }
+    prefer_docker(source);
     return source->reference.is_registry ? with_lock(source, resolve_name) : inspect_local(source);
 }
 

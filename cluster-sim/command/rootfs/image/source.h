@@ -8,7 +8,8 @@
 
 struct image_source {
     struct reference reference;
-    char directory[PATH_MAX]; /* absolute: the command may change its working directory */
+    char directory[PATH_MAX];   /* absolute: the command may change its working directory */
+    char docker_name[PATH_MAX]; /* unless empty, `reference` is the archive that docker saves */
     enum image_pull policy;
     bool met_outage;
     struct cache cache;
