@@ -41,12 +41,13 @@
  *   agent erase       built-in only: erase the stopped node's store, keys and partition table
  *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
  *                     cannot grow is erased (cluster-sim/command/settings/resize.h)
- *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES]
+ *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
  *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7).
- *                     CORES is 1 if omitted; agents before release 0.14 refuse it
- *   agent has-sizes SIZE PROGRAMS MEMORY DISK [CORES]
+ *                     CORES is 1 if omitted; agents before release 0.14 refuse it.
+ *                     CPU, an enum boot_cpu_level, stays if omitted; those before 0.17 refuse it
+ *   agent has-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
  *                     `error STALE` unless the node runs with these
- *   agent check-sizes SIZE PROGRAMS MEMORY DISK [CORES]
+ *   agent check-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
  *                     built-in only: an error if the machine cannot hold them; changes nothing.
  *                     MEMORY may be 0. A built-in agent ignores it in the two requests above.
  *                     A line `staging short`: a full world's bundle would no longer fit
@@ -125,6 +126,9 @@
  *                     one from which the node fell back
  *   watchdog state none|unverified|verified device NAME|-
  *                     on bare metal. verified: it has reset this machine
+ *   unconfined root 0|1 no_seccomp 0|1
+ *                     hosts only, since release 0.17: what QEMU lacks, once its node has answered
+ *   restart due       an earlier agent started QEMU unconfined; this one may confine the next
  *   bundle waits      a bundle is staged, so the node does not start
  *   bundle copying left_mib N
  *                     built-in only: `bundle take` has replied, and is not finished yet

@@ -38,7 +38,10 @@ struct agent_settings {
     uint16_t timers_fixed;
     struct time_server time_server;
     uint8_t accel; /* 1 + the host's enum accel; 0 on bare metal. Only a bundle changes it */
-    uint8_t reserved[79];
+    /* Since release 0.17; zeros before. They cannot be configured. */
+    uint8_t cpu_level;     /* enum boot_cpu_level */
+    uint8_t cpu_level_max; /* what the node's machine offers */
+    uint8_t reserved[77];
 };
 
 /* The seeds that an agent has stored, the latest first; the rest is zeros. Each administrator may

@@ -48,6 +48,7 @@ enum condition_kind {
     CONDITION_DIGEST_MISMATCH,
     CONDITION_WORLD_BLOCKED,
     CONDITION_OPERATION_ABANDONED,
+    CONDITION_UNCONFINED,
     CONDITION_KINDS,
 };
 
@@ -152,6 +153,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
          "or continue without the lost pages: eidolon restore FILE NEW_DIR"},
     [CONDITION_OPERATION_ABANDONED] = {"operation-abandoned", EVENT_NODE, true,
                                        "until then other changes are refused, but no repair is"},
+    [CONDITION_UNCONFINED] = {"unconfined", EVENT_NODE, false,
+                              "see why on that host: journalctl -u 'eidolon-*'"},
 };
 
 #endif

@@ -13,6 +13,7 @@
 #include "kernel/loop.h"
 #include "kernel/machine.h"
 #include "kernel/memory.h"
+#include "kernel/user.h"
 #include "replicate/agent/agent.h"
 #include "replicate/node/node_time.h"
 
@@ -157,6 +158,7 @@ void kernel_agent_create(const struct disk_layout *layout, const void **module, 
     platform = (struct builtin_platform){
         .layout = *layout,
         .memory_bytes = memory_total(),
+        .cpu_level_max = user_has_cpu_v3() ? BOOT_CPU_V3 : BOOT_CPU_V2,
         .command_line = boot_info_command_line(),
         .watchdog = watchdog_name(),
         .watchdog_has_fired = watchdog_has_fired(),

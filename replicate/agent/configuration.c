@@ -91,6 +91,7 @@ static struct agent_settings settings_of(const struct builtin_agent *agent)
     const struct agent_settings booted = member_settings(&agent->booted.parts);
     struct agent_settings settings = member_settings(&agent->settings.module.parts);
     settings.disk_mib = agent->settings.module.parts.owner.disk_mib;
+    settings.cpu_level_max = agent->platform->cpu_level_max;
     settings.needs_restart =
         agent->node == BUILTIN_NODE_RUNNING && member_needs_restart(&settings, &booted);
     return settings;

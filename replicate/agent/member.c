@@ -147,6 +147,7 @@ struct agent_settings member_settings(const struct boot_owner_module *module)
         .heartbeat_ms = module->config.heartbeat_ms,
         .election_timeout_ms = module->config.election_timeout_ms,
         .timers_fixed = module->config.timers_fixed,
+        .cpu_level = module->config.cpu_level,
     };
     memcpy(&settings.time_server, (const uint8_t *)&module->config + TIME_SERVER_OFFSET,
            sizeof settings.time_server);
@@ -262,7 +263,8 @@ static enum status check_change(struct agent_change *change, const struct agent_
     }
     if (memcmp(wanted, now, offsetof(struct agent_settings, memory_mib)) != 0 ||
         !member_timers_are_valid(wanted->heartbeat_ms, wanted->election_timeout_ms) ||
-        wanted->accel != now->accel || !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
+        wanted->accel != now->accel || wanted->cpu_level != now->cpu_level ||
+        !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
         (changes_shared && !is_valid_network(wanted, &now->network))) {
         *why = "the node cannot have these settings";
         return STATUS_REFUSED;

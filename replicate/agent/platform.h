@@ -16,6 +16,7 @@ struct builtin_platform {
 
     struct disk_layout layout; /* zeros: there is no usable disk */
     uint64_t memory_bytes;     /* the machine's RAM */
+    uint8_t cpu_level_max;     /* enum boot_cpu_level, of its processor */
     const char *command_line;  /* the kernel's (kernel_slot.h); may be NULL */
     const char *watchdog;      /* the name of the one that runs, or NULL */
     bool watchdog_has_fired;   /* it claims the last reset */

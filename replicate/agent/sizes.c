@@ -11,7 +11,7 @@
 #include "replicate/agent/member.h"
 
 struct sizes {
-    unsigned world_mib, program_mib, memory_mib, disk_mib, cores;
+    unsigned world_mib, program_mib, memory_mib, disk_mib, cores, cpu_level;
 };
 
 static uint64_t bytes_of(unsigned mib)
@@ -38,6 +38,7 @@ static struct sizes sizes_of(const struct builtin_module *module)
         .program_mib = boot_config_program_mib(&module->config),
         .disk_mib = owner_of(module).disk_mib,
         .cores = boot_config_cores(&module->config),
+        .cpu_level = module->config.cpu_level,
     };
 }
 
@@ -46,7 +47,8 @@ static bool may_follow(const struct builtin_module *module, const struct sizes *
     const struct sizes now = sizes_of(module);
     return sizes->world_mib >= now.world_mib && sizes->disk_mib >= now.disk_mib &&
            sizes->program_mib <= sizes->world_mib && sizes->cores >= 1 &&
-           sizes->cores <= ABI_CORES_MAX &&
+           sizes->cores <= ABI_CORES_MAX && sizes->cpu_level >= now.cpu_level &&
+           sizes->cpu_level <= BOOT_CPU_V3 &&
            sizes->world_mib <= mib_of(boot_config_world_bytes_max(module->config.world_program)) &&
            bytes_of(sizes->disk_mib) >= disk_bytes_min(bytes_of(sizes->world_mib)) &&
            bytes_of(sizes->disk_mib) <= DISK_BYTES_MAX;
@@ -66,9 +68,11 @@ static bool parse_sizes(struct builtin_agent *agent, struct builtin_request *req
 {
     const char *text = request->arguments;
     sizes->cores = 1;
+    sizes->cpu_level = agent->settings.module.config.cpu_level;
     if (take_size(&text, &sizes->world_mib) && take_size(&text, &sizes->program_mib) &&
         take_size(&text, &sizes->memory_mib) && take_size(&text, &sizes->disk_mib) &&
-        (*text == '\0' || take_size(&text, &sizes->cores)) && *text == '\0' &&
+        (*text == '\0' || take_size(&text, &sizes->cores)) &&
+        (*text == '\0' || take_size(&text, &sizes->cpu_level)) && *text == '\0' &&
         may_follow(&agent->settings.module, sizes)) {
         return true;
     }
@@ -140,6 +144,7 @@ static void set_sizes(struct builtin_agent *agent, struct builtin_request *reque
     module->config.world_memory_bytes = bytes_of(sizes->world_mib);
     memcpy(module->config.program_mib, &sizes->program_mib, sizeof module->config.program_mib);
     boot_config_set_cores(&module->config, sizes->cores);
+    module->config.cpu_level = (uint8_t)sizes->cpu_level;
     module->config.checksum = member_config_checksum(&module->config);
     owner.disk_mib = sizes->disk_mib;
     owner.checksum = boot_owner_checksum(&owner);
@@ -206,7 +211,7 @@ void builtin_serve_has_sizes(struct builtin_agent *agent, struct builtin_request
     }
     if (agent->node == BUILTIN_NODE_RUNNING && sizes.world_mib == booted.world_mib &&
         sizes.program_mib == booted.program_mib && sizes.disk_mib == booted.disk_mib &&
-        sizes.cores == booted.cores) {
+        sizes.cores == booted.cores && sizes.cpu_level == booted.cpu_level) {
         builtin_reply_ok(agent, request);
     } else {
         builtin_reply_error(agent, request, STATUS_STALE, "the node has other sizes");

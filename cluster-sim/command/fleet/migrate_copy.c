@@ -46,7 +46,7 @@ static enum outcome read_keys(const struct cluster *cluster, struct original *or
             0) {
         return outcome_fail(OUTCOME_FAILED,
                             "cannot read the keys in %s/ssh; restore them from a copy, or see "
-                            "docs/programs.md on replacing them",
+                            "docs/security.md on replacing them",
                             cluster->shown);
     }
     return OUTCOME_OK;

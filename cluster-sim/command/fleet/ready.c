@@ -5,6 +5,7 @@
 #include "cluster-sim/command/agent/status_socket.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/roster/client.h"
@@ -27,6 +28,9 @@ const char *ready_obstacle(const struct cluster_status *status, unsigned node)
     }
     if (strcmp(about->world_state, "filling") == 0) {
         return "it is loading the world";
+    }
+    if (status->nodes[status->leader].peers[node].is_unmatched) {
+        return "it has not answered the leader in this term";
     }
     if (about->roster.is_known) {
         return about->roster.is_ready ? NULL : "it is not up to date, or lacks its wanted role";
@@ -83,6 +87,31 @@ static enum outcome collect(struct cluster *cluster, const char *word,
     return here != 0 && node != here ? node_identity_refuse(cluster, here) : OUTCOME_OK;
 }
 
+static void print_lines(const struct cluster_status *status, node_set nodes)
+{
+    FOR_EACH_NODE (node, nodes) {
+        const char *obstacle = ready_obstacle(status, node);
+        if (obstacle == NULL) {
+            printf("node %u is ready\n", node);
+        } else {
+            printf("node %u is not ready: %s\n", node, obstacle);
+        }
+    }
+}
+
+static void print_json(const struct cluster_status *status, node_set nodes)
+{
+    json_t *list = json_array();
+    FOR_EACH_NODE (node, nodes) {
+        const char *obstacle = ready_obstacle(status, node);
+        json_t *row = json_append_object(list);
+        json_put(row, "id", json_unsigned(node, true));
+        json_put(row, "ready", json_boolean(obstacle == NULL));
+        json_put(row, "reason", json_text(obstacle, obstacle != NULL));
+    }
+    json_print_document(json_pack("{so}", "nodes", list));
+}
+
 static enum outcome run_ready(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct cluster_status status;
@@ -94,14 +123,7 @@ static enum outcome run_ready(struct cluster *cluster, const struct arguments *a
             break;
         }
     }
-    FOR_EACH_NODE (node, nodes) {
-        const char *obstacle = ready_obstacle(&status, node);
-        if (obstacle == NULL) {
-            printf("node %u is ready\n", node);
-        } else {
-            printf("node %u is not ready: %s\n", node, obstacle);
-        }
-    }
+    (arguments_want_json(arguments) ? print_json : print_lines)(&status, nodes);
     return find_unready(&status, nodes) == 0 ? OUTCOME_OK : OUTCOME_DEGRADED;
 }
 
@@ -111,7 +133,7 @@ const struct command cmd_node_ready = {
     .summary = "check that nodes are up to date and have their roles",
     .details = "Checks NODE, or all nodes. On a host, DIR may be the directory of its node. If one "
                "is not ready, the reason is printed and the exit code is 3.",
-    .options = {&wait_option},
+    .options = {&wait_option, &output_option},
     .example = "node ready demo 2 --wait 600",
     .deadline = &wait_option,
     .looks = true,

@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/settings/change.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
@@ -39,6 +40,9 @@ static const struct command_option disk_option = {
     "--disk", "MIB", .help = "size of each node's disk", .fallback = "what the world needs"};
 static const struct command_option cores_option = {
     "--cores", "N", .help = "processor cores of each node, 1 to 16; they may also become fewer",
+    .fallback = "unchanged"};
+static const struct command_option cpu_option = {
+    "--cpu", "LEVEL", .help = "x86-64-v3 adds AVX2, from the world's next cold reboot on",
     .fallback = "unchanged"};
 
 enum { LOOK_MS = 100, OPTIONS_BYTES = OPERATION_SIZES_BYTES };
@@ -151,6 +155,16 @@ static enum outcome check_releases(const struct cluster *cluster, const struct c
 /* Can it, and can its nodes? Changes nothing. */
 static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
 {
+    /* After an election, there is a leader some time before it runs the world. */
+    if (status.host == 0) {
+        TRY(status_await_world(cluster, &status, "resize", 0));
+    }
+    if (status.host == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "resize failed: no node runs the world yet; nothing was changed; look "
+                            "at: %s status %s",
+                            command_name(), cluster->shown);
+    }
     is_unresponsive =
         world_is_unresponsive(cluster) && (strcmp(status.world_state, "stopped") == 0 ||
                                            larger->world_memory_mib == cluster->world_memory_mib);
@@ -205,6 +219,22 @@ static enum outcome check_cores(const struct cluster *cluster, const struct clus
         cores_warn_host(larger, node, settings.host_cores);
     }
     cores_warn_local(larger);
+    return OUTCOME_OK;
+}
+
+static enum outcome check_cpu_level(const struct cluster *cluster, const struct cluster *larger)
+{
+    FOR_EACH_NODE (node, larger->cpu_level > cluster->cpu_level ? cluster->members : 0) {
+        struct agent_settings settings;
+        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
+        if (settings.cpu_level_max < larger->cpu_level) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "the machine of node %u lacks x86-64-v3, or its agent is older "
+                                "than release 0.17; nothing was changed; replace the machine, or "
+                                "upgrade the agent (docs/upgrading.md)",
+                                node);
+        }
+    }
     return OUTCOME_OK;
 }
 
@@ -332,7 +362,7 @@ static enum outcome resize(struct cluster *cluster, const char *options)
 static bool is_only_memory(const struct resize_request *request)
 {
     return request->size_mib == RESIZE_KEEP && request->world_memory_mib == RESIZE_KEEP &&
-           request->disk_mib == RESIZE_KEEP && request->cores == 0;
+           request->disk_mib == RESIZE_KEEP && request->cores == 0 && request->cpu == NULL;
 }
 
 /* One look may fall into an election. */
@@ -398,7 +428,13 @@ static enum outcome change_memory(struct cluster *cluster, const char *options, 
 
 static enum outcome plan(struct cluster *sizes, const struct resize_request *request)
 {
-    const unsigned disk_mib = sizes->disk_mib;
+    const unsigned disk_mib = sizes->disk_mib, cpu_level = sizes->cpu_level;
+    TRY(accel_parse_cpu_level(request->cpu, &sizes->cpu_level));
+    if (sizes->cpu_level < cpu_level) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--cpu only rises: the world and its restore points may need %s",
+                            accel_cpu_level_name(cpu_level));
+    }
     if (request->size_mib != RESIZE_KEEP) {
         TRY(sizes_fit_size(sizes, request->size_mib));
     }
@@ -449,6 +485,29 @@ static bool lacks_more_than_memory(const char *unfinished)
     return unfinished[used] != '\0';
 }
 
+static uint64_t room_for_files(const struct cluster *cluster)
+{
+    return bytes_of(cluster->world_memory_mib) - sizes_promised_bytes(cluster, 0);
+}
+
+static void report_effects(const struct cluster *before, const struct cluster *now,
+                           const struct resize_request *request)
+{
+    if (request->cores != 0) {
+        report_cores(now);
+    }
+    if (request->cpu != NULL && now->cpu_level == BOOT_CPU_V3) {
+        printf("the nodes have x86-64-v3; a world that has booted without it gets it by: %s world "
+               "reboot %s --cold\n",
+               command_name(), now->shown);
+    }
+    if (room_for_files(now) < room_for_files(before)) {
+        progress("warning: files have less room than before, as they now leave programs %u MiB; "
+                 "see `df /` in the world; a --world-memory above half of the size gives it back",
+                 now->program_mib);
+    }
+}
+
 enum outcome resize_cluster(struct cluster *cluster, const struct resize_request *request)
 {
     static struct cluster larger;
@@ -459,13 +518,18 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     add_option(options, "--world-memory", request->world_memory_mib);
     add_option(options, "--disk", request->disk_mib);
     add_option(options, "--cores", request->cores != 0 ? request->cores : RESIZE_KEEP);
+    if (request->cpu != NULL) {
+        const size_t used = strlen(options);
+        (void)snprintf(options + used, sizeof options - used, " --cpu %s", request->cpu);
+    }
     if (options[0] == 0) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--cores, --size, --memory, --disk or --world-memory is missing; for "
-                            "example: %s resize %s --size 16G",
+                            "--cpu, --cores, --size, --memory, --disk or --world-memory is "
+                            "missing; for example: %s resize %s --size 16G",
                             command_name(), cluster->shown);
     }
     TRY(request->cores != 0 ? defaults_require_linux(cluster, "resize --cores") : OUTCOME_OK);
+    TRY(request->cpu != NULL ? defaults_require_linux(cluster, "resize --cpu") : OUTCOME_OK);
     if (cluster->world_program != BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_FAILED,
                             "a world of Python objects gets more memory as a new one: %s world "
@@ -489,6 +553,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     if (!has_no_quorum) {
         TRY(check(cluster, &larger));
         TRY(check_cores(cluster, &larger));
+        TRY(check_cpu_level(cluster, &larger));
     }
     TRY(check_machines(&larger, request->memory_mib != RESIZE_KEEP));
     TRY(operation_step(cluster, "resize",
@@ -496,9 +561,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     const int error = cluster_write(&larger, "cluster");
     TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
     TRY(has_no_quorum ? change_memory(&larger, options, was_unfinished) : resize(&larger, options));
-    if (request->cores != 0) {
-        report_cores(&larger);
-    }
+    report_effects(cluster, &larger, request);
     return OUTCOME_OK;
 }
 
@@ -509,6 +572,7 @@ static enum outcome run_resize(struct cluster *cluster, const struct arguments *
         .memory_mib = arguments_number(arguments, &memory_option, RESIZE_KEEP),
         .world_memory_mib = arguments_number(arguments, &world_memory_option, RESIZE_KEEP),
         .disk_mib = arguments_number(arguments, &disk_option, RESIZE_KEEP),
+        .cpu = arguments_option(arguments, &cpu_option),
     };
     TRY(cores_parse(arguments, &cores_option, &request.cores));
     return resize_cluster(cluster, &request);
@@ -517,11 +581,12 @@ static enum outcome run_resize(struct cluster *cluster, const struct arguments *
 const struct command cmd_resize = {
     .name = "resize",
     .form = "DIR [OPTIONS]",
-    .summary = "grow a running world, or change its nodes' memory or cores",
+    .summary = "grow a running world, or change its nodes' memory or processor",
     .details = "Restarts one node at a time, while the world runs. A world and its disks cannot "
                "shrink. Give at least one option. If it is interrupted, run it again. --memory "
                "alone also works without a quorum, and on a stopped cluster.",
-    .options = {&size_option, &memory_option, &world_memory_option, &disk_option, &cores_option},
+    .options = {&size_option, &memory_option, &world_memory_option, &disk_option, &cores_option,
+                &cpu_option},
     .example = "resize demo --size 16G",
     .refresh = REFRESH_ALWAYS,
     .with = run_resize,

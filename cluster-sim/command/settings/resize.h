@@ -14,7 +14,8 @@
 /* The options of the command; RESIZE_KEEP: not given. */
 struct resize_request {
     unsigned size_mib, memory_mib, world_memory_mib, disk_mib;
-    unsigned cores; /* 0: not given */
+    unsigned cores;  /* 0: not given */
+    const char *cpu; /* NULL: not given */
 };
 
 /* USAGE: an invalid size, or less than the world has. NO_QUORUM: the cluster is stopped. DEGRADED:

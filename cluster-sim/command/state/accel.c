@@ -37,6 +37,25 @@ const char *accel_name(unsigned accel)
     return names[accel];
 }
 
+const char *accel_cpu_level_name(unsigned level)
+{
+    return level == BOOT_CPU_V3 ? "x86-64-v3" : "x86-64-v2";
+}
+
+enum outcome accel_parse_cpu_level(const char *text, unsigned *level)
+{
+    if (text == NULL) {
+        return OUTCOME_OK;
+    }
+    for (unsigned at = BOOT_CPU_V2; at <= BOOT_CPU_V3; at++) {
+        if (strcmp(text, accel_cpu_level_name(at)) == 0) {
+            *level = at;
+            return OUTCOME_OK;
+        }
+    }
+    return outcome_fail(OUTCOME_USAGE, "--cpu takes x86-64-v2 or x86-64-v3, not `%s`", text);
+}
+
 const char *accel_processor(const struct cluster *cluster)
 {
     static const char *const models[][2] = {
@@ -274,6 +293,14 @@ bool accel_tries_kvm(const struct cluster *cluster)
     bool wanted =
         cluster->accel == ACCEL_KVM || (cluster->accel == ACCEL_AUTO && why_not_offered() == NULL);
     return wanted && why_insufficient(cluster) == NULL;
+}
+
+uint8_t accel_cpu_level_max(const struct cluster *cluster)
+{
+    static struct cluster raised;
+    raised = *cluster;
+    raised.cpu_level = BOOT_CPU_V3;
+    return accel_tries_kvm(cluster) && !accel_tries_kvm(&raised) ? BOOT_CPU_V2 : BOOT_CPU_V3;
 }
 
 bool accel_choose_kvm(const struct cluster *cluster, const char *const probe[])

@@ -8,7 +8,9 @@
 #define EIDOLON_COMMAND_ACCEL_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
+#include "cluster-sim/command/base/outcome.h"
 #include "include/status.h"
 
 struct cluster;
@@ -27,6 +29,12 @@ enum accel { ACCEL_TCG, ACCEL_KVM, ACCEL_AUTO };
 /* False: `text` names none of them. */
 MUST_CHECK bool accel_parse(const char *text, unsigned *accel);
 const char *accel_name(unsigned accel);
+
+/* *level is an enum boot_cpu_level, and stays without `text`. USAGE: it names none; reported. */
+MUST_CHECK enum outcome accel_parse_cpu_level(const char *text, unsigned *level);
+const char *accel_cpu_level_name(unsigned level);
+/* The highest level that a node of `cluster` can have on this machine without losing KVM. */
+uint8_t accel_cpu_level_max(const struct cluster *cluster);
 
 /* The CPU model of the nodes of `cluster`. */
 const char *accel_processor(const struct cluster *cluster);

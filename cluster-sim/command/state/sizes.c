@@ -147,6 +147,13 @@ enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib)
     return OUTCOME_OK;
 }
 
+uint64_t sizes_promised_bytes(const struct cluster *cluster, uint64_t programs_bytes)
+{
+    const uint64_t bound = (uint64_t)cluster->program_mib << 20;
+    const bool is_promised = cluster->program_mib <= cluster->world_memory_mib / 2;
+    return is_promised && programs_bytes < bound ? bound - programs_bytes : 0;
+}
+
 enum outcome sizes_check(const struct cluster *cluster)
 {
     unsigned world_most = world_mib_most(cluster);

@@ -15,6 +15,10 @@ MUST_CHECK enum outcome sizes_fit_size(struct cluster *cluster, unsigned size_mi
 /* `--world-memory` of a world that has a `--size`. USAGE: out of range; reported. */
 MUST_CHECK enum outcome sizes_bound_programs(struct cluster *cluster, unsigned program_mib);
 
+/* How much of the world's free memory files must leave to programs that have `programs_bytes`: the
+ * rest of their bound, if that is at most half of the world (objects/linux/memory/frames.h). */
+uint64_t sizes_promised_bytes(const struct cluster *cluster, uint64_t programs_bytes);
+
 /* The least memory of a node for this world and disk; never more than earlier releases asked for. */
 unsigned sizes_memory_mib_least(const struct cluster *cluster);
 

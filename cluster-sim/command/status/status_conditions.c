@@ -94,6 +94,15 @@ static void derive(struct cluster_status *status, unsigned number)
         const enum condition_kind kind = host_space_describe(&node->space, number, text);
         add(node, kind, "%s", text);
     }
+    const struct confinement_gaps gaps = node->unconfined;
+    if (gaps.is_root || gaps.lacks_seccomp) {
+        struct condition *unconfined =
+            add(node, CONDITION_UNCONFINED, "QEMU of node %u runs%s%s", number,
+                gaps.is_root ? " as root" : "", gaps.lacks_seccomp ? " without seccomp" : "");
+        unconfined->first_step =
+            node->is_restart_due ? "an earlier agent started it; restart it: eidolon upgrade DIR\n"
+                                 : NULL;
+    }
     if (node->kernel.is_trial) {
         add(node, CONDITION_KERNEL_TRIAL,
             "node %u runs a new kernel on trial, and falls back unless `upgrade` confirms it",

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 import compat
-from lab import EIDOLON, FAILED, NO_QUORUM, OK, ROOT, UNBORN, USAGE, TestCase, wait_until
+from lab import EIDOLON, FAILED, NO_QUORUM, OK, ROOT, UNBORN, USAGE, TestCase, eidolon, wait_until
 from sets import slow
 
 FILL = "head -c 40000000 /dev/zero | tr '\\0' x >/large"  # more than is left beside BALLAST
@@ -79,6 +79,15 @@ class Resize(TestCase):
             self.assertExit(cluster.try_command("resize", *options), USAGE, words)
         cluster.stop()
         self.assertExit(cluster.try_command("resize", "--world-memory", 129), NO_QUORUM, "start")
+
+    def test_less_room_for_files_is_said(self):
+        cluster = self.cluster(1, system="small", size="512M", world_memory=300)
+        self.assertExit(cluster.try_command("resize", "--size", "600M"), OK, "files have less room")
+        self.assertNotIn("less room", cluster.try_command("resize", "--size", "700M").stderr)
+        for size, is_said in ("128M", True), ("1G", False):
+            result = eidolon("create", "c", "--size", size, "--world-memory", "64",
+                             environment=UNBORN, folder=self.folder())
+            self.assertEqual((result.returncode, "little room" in result.stderr), (OK, is_said))
 
     def test_memory_changes_without_a_quorum(self):
         cluster = self.cluster(system="small")

@@ -1,6 +1,8 @@
 """Hosts join, leave and are replaced under one connection, and a replaced one stays out."""
 
+import os
 import re
+import select
 import shutil
 
 import hosts
@@ -58,6 +60,13 @@ class Hosts(Site):
 
         self.done("node", "remove", "copy", b.address, c.address, "--yes")
         self.assertEqual(self.disks(b) + self.disks(c) + b.processes() + c.processes(), [])
+        self.assert_hosts(d)
+
+        background = os.pidfd_open(int((self.place / "copy/switch.pid").read_text().split()[0]))
+        self.addCleanup(os.close, background)
+        shutil.rmtree(self.place / "copy")
+        self.assertTrue(select.select([background], [], [], lab.DEADLINE_S)[0],
+                        "the background process of a deleted copy ends")
         self.assert_hosts(d)
 
     def test_two_dead_hosts_are_replaced_after_recover(self):

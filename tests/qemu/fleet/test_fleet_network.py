@@ -1,6 +1,7 @@
 """`network set`, edits of DIR/cluster, and copies of the directory that have missed a change."""
 
 import shutil
+import socket
 
 import host_site
 import hosts
@@ -27,6 +28,19 @@ class Network(host_site.Site):
             seen += process.stdout.readline() or self.fail(seen)
         process.kill()
         process.wait()
+
+    def test_a_list_of_open_ports_admits_by_source_and_port_forwards_work(self):
+        self.deploy("a")
+        connection, port = self.connect_echo("plant"), host_site.ECHO_PORT
+        self.done("network", "ports", "plant", f"{port}@{self.hosts[0].address}")
+        self.assertEchoes(connection)
+        with self.assertRaises(TimeoutError):
+            self.client.inside(lambda: socket.create_connection((self.worlds["plant"], port), 2))
+        host, local_port = self.done("forward", "plant", port).split(":")
+        self.assertEchoes(self.enterContext(
+            self.client.inside(lambda: socket.create_connection((host, int(local_port))))))
+        self.done("network", "ports", "plant", f"{port}@{self.client.address}")
+        self.assertEchoes(self.connect_echo("plant"))
 
     def test_three_nodes_change_their_network_though_the_command_is_killed(self):
         self.deploy("abc")

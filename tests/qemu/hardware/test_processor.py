@@ -5,6 +5,7 @@ import signal
 import subprocess
 
 import compat
+import host_site
 import programs
 import system_files
 from clients import CounterClient
@@ -143,7 +144,38 @@ class Avx(TestCase):
         flags = set(cluster.command("shell", "--", "grep", "^flags", "/proc/cpuinfo").split())
         self.assertEqual(flags & {"avx", "avx2", "fma", "f16c", "xsave", "bmi2"}, {"bmi2"})
 
+    def test_resize_and_a_cold_reboot_give_it_to_an_existing_world(self):
+        cluster = self.cluster(system="small")
+        cluster.command("put", HOLD_YMM, "--to", "/root/")
+        hold = "shell", "--", "/root/hold_ymm", "/"
+        self.assertExit(cluster.try_command(*hold), 128 + signal.SIGILL)
+        self.assertIn("resize DIR --cpu x86-64-v3", cluster.command("shell", "--", "dmesg"))
+        cluster.execute(programs.ECHO)
+        echo = self.connect(cluster.forward(programs.ECHO_PORT))
+
+        self.assertIn("--cold", cluster.command("resize", "--cpu", "x86-64-v3"))
+        echo.send("still\n")
+        echo.wait_for("still\n")
+        self.assertExit(cluster.try_command("resize", "--cpu", "x86-64-v2"), USAGE, "only rises")
+        cluster.command("world", "reboot", "--cold", timeout_s=600)
+        cluster.kill(cluster.wait_host())
+        self.assertExit(cluster.try_command(*hold), OK)
+
     def test_another_level_is_refused(self):
         result = eidolon("create", os.path.join(self.folder(), "c"), "--cpu", "x86-64-v4")
         self.assertExit(result, USAGE)
         self.assertIn("x86-64-v2 or x86-64-v3", result.stderr)
+
+
+@release
+class AvxOnHosts(host_site.Site):
+    def test_resize_reaches_the_host_and_other_directories(self):
+        host = self.add_host("a")
+        self.create("plant", [host])
+        self.done("deploy", "plant")
+        self.wait_state("plant")
+        subprocess.run(["cp", "-a", "plant", "copy"], cwd=self.place, check=True)
+        self.done("resize", "plant", "--cpu", "x86-64-v3")
+        self.done("world", "reboot", "plant", "--cold")
+        self.assertIn(" avx2", self.shell("plant", "cat /proc/cpuinfo"))
+        self.assertExit(self.eidolon("resize", "copy", "--cpu", "x86-64-v2"), USAGE, "only rises")

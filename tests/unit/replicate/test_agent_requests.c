@@ -288,6 +288,17 @@ static void test_sizes_carry_the_cores(void **state)
     expect("agent has-sizes 32 0 0 128 1", "ok\n");
 }
 
+static void test_sizes_raise_the_cpu_level_and_never_lower_it(void **state)
+{
+    (void)state;
+    expect("agent has-sizes 32 0 0 128 1 2", "error REFUSED");
+    expect("agent has-sizes 32 0 0 128 1 1", "error STALE");
+    resize("agent set-sizes 32 0 0 128 1 1");
+    resize("agent set-sizes 32 0 0 128 2");
+    expect("agent has-sizes 32 0 0 128 2 1", "ok\n");
+    expect("agent has-sizes 32 0 0 128 2 0", "error REFUSED");
+}
+
 static void test_sizes_beyond_the_machine_are_refused(void **state)
 {
     (void)state;
@@ -333,6 +344,7 @@ int main(void)
         AGENT_TEST(test_time_server_is_applied_and_kept),
         AGENT_TEST(test_sizes_erase_only_a_store_that_cannot_grow),
         AGENT_TEST(test_sizes_carry_the_cores),
+        AGENT_TEST(test_sizes_raise_the_cpu_level_and_never_lower_it),
         AGENT_TEST(test_sizes_beyond_the_machine_are_refused),
         AGENT_TEST(test_sizes_never_erase_the_only_copy),
     };

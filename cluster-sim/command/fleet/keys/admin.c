@@ -84,6 +84,10 @@ static enum outcome read_key(const struct cluster *cluster, const char *file, ui
     char path[PATH_MAX];
     int error = cluster_resolve(cluster, file, path) ? secrets_prepare() : ENAMETOOLONG;
     error = error != 0 ? error : ssh_keys_read_public(path, key);
+    if (error == EFBIG) {
+        return outcome_fail(OUTCOME_FAILED, "cannot use %s: a key file has less than %d bytes",
+                            file, SSH_KEY_FILE_BYTES_MAX);
+    }
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot use %s: %s", file,
                                      error == EINVAL ? "it is not one ssh-ed25519 public key; name "

@@ -99,6 +99,10 @@ static enum outcome open_invitation(struct joining *job, const char *file, const
                             file);
     }
     error = ssh_keys_read_private(key, &job->admin);
+    if (error == EFBIG) {
+        return outcome_fail(OUTCOME_FAILED, "cannot use %s: a key file has less than %d bytes", key,
+                            SSH_KEY_FILE_BYTES_MAX);
+    }
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot use %s: %s", key,
                             error == EINVAL ? "it is not a private Ed25519 key without a passphrase"

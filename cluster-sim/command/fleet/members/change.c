@@ -196,7 +196,7 @@ static enum outcome prepare_departure(struct change *change)
         strcmp(change->status.world_state, "running") == 0) {
         progress("verifying the disk of node %u, which will have the only copy",
                  node_set_next(rest, 0));
-        TRY(scrub_nodes(cluster, rest));
+        TRY(scrub_nodes(cluster, rest, false));
     }
     if (machines_reused(plan) != 0) {
         const char *lack;
