@@ -241,7 +241,8 @@ def read_line(prompt: str, indent: str = "", is_shown: bool = False) -> tuple[st
 
 
 def hand_on(readers: list[_thread.LockType], turn: _thread.LockType) -> None:
-    had_it = readers[:1] == [turn]
+    """It allocates nothing: a turn that stayed would block all later readers."""
+    had_it = bool(readers) and readers[0] is turn
     if turn in readers:
         readers.remove(turn)
     if had_it and readers and readers[0].locked():

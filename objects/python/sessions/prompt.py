@@ -119,10 +119,13 @@ def serve_statement(compiler: codeop.CommandCompiler) -> BaseException | None:
     _world.forget_crashes()
     if code is None or not source.strip():
         return None
-    programs.prepare()
-    _world.ask(_world.BUSY, True)
-    programs.say_runs(source)
-    return programs.attempt(run_statement, source.encode("utf-8", "replace"), code)
+    try:
+        programs.prepare()
+        _world.ask(_world.BUSY, True)
+        programs.say_runs(source)
+        return programs.attempt(run_statement, source.encode("utf-8", "replace"), code)
+    except MemoryError as error:  # it would end the prompt until the next key
+        return error
 
 
 def end_session() -> bool:
