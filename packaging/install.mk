@@ -11,7 +11,7 @@
 #   lib/eidolon/relay              what `object grant` and `object link` send into a world
 #   lib/eidolon/demo/              `eidolon demo`
 #   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
-#   share/man, share/bash-completion, share/zsh     made of `eidolon help`
+#   share/man, share/bash-completion, share/zsh     the first is made of `eidolon help`
 #   share/doc/eidolon/             manual, examples, licences, and how our QEMU is built
 
 # An empty PREFIX is /usr/local, too.
@@ -20,20 +20,22 @@ ZSH_FUNCTIONS ?= share/zsh/site-functions
 prefix = $(DESTDIR)$(or $(PREFIX),/usr/local)
 
 release := $(subst $(space),.,$(strip $(shell sed -n 's/^#define RELEASE_M[AI][JN]OR //p; s/^#define RELEASE_PATCH //p' include/release.h)))
-from_help := $(addprefix $(build)/packaging/,eidolon.1 completion.bash completion.zsh)
-manual := $(wildcard $(addprefix docs/*.,md gif png svg))
+manual_page := $(build)/packaging/eidolon.1
+completions := $(addprefix $(build)/packaging/completion.,bash zsh)
 demo_files := cluster-sim/demo cluster-sim/demo_cluster.py
 
 # The texts that third-party/LICENCES.md names for what is compiled in.
 licence_texts = $(addprefix $(sources_dir)/,$(shell sed '/^## Used/q' third-party/LICENCES.md | awk -F'|' '/^\| [a-zA-Z0-9]+ \| [0-9]/ { print $$5 }' | tr -d '`,'))
 
-$(build)/packaging/eidolon.1: made_for := man
-$(build)/packaging/completion.bash: made_for := bash
-$(build)/packaging/completion.zsh: made_for := zsh
-$(from_help): $(build)/eidolon packaging/from_help packaging/completion.bash packaging/completion.zsh
+$(manual_page): $(build)/eidolon packaging/from_help
 	$(call say,MAKE,'$@')
 	@mkdir -p $(@D)
-	$(quiet)set -o pipefail; $< help --all | packaging/from_help $(made_for) $(release) >$@
+	$(quiet)set -o pipefail; $< help --all | packaging/from_help $(release) >$@
+
+# Also for a shell that uses the command of the build directory.
+all: $(completions)
+$(completions): $(build)/%: %
+	$(quiet)install -D -m 644 $< $@
 
 $(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unpacked.mk $(qemu)
 	@mkdir -p $(@D)
@@ -43,7 +45,8 @@ $(build)/packaging/copyright: LICENSE third-party/LICENCES.md $(sources_dir)/unp
 
 .PHONY: install uninstall deb dist
 
-install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/packaging/copyright
+install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(manual_page) $(build)/packaging/copyright
+install: $(completions)
 	$(call say,INSTALL,'$(prefix)')
 	$(quiet)install -d "$(prefix)"/{bin,lib/eidolon/demo,share/man/man1,share/doc/eidolon}
 	$(quiet)install -d "$(prefix)"/{share/bash-completion/completions,$(ZSH_FUNCTIONS)}
@@ -55,19 +58,12 @@ install: $(qemu) $(build)/eidolon $(build)/kernel.elf $(from_help) $(build)/pack
 	$(quiet)for file in $(libeidolon_files); do \
 		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
 	done
-	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/examples" $(wildcard objects/examples/*.*)
-	$(quiet)for name in booking booking-2; do install -D -m 644 \
-		-t "$(prefix)/share/doc/eidolon/examples/$$name" objects/examples/$$name/*.* || exit; done
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
-	$(quiet)install -m 644 $(build)/packaging/eidolon.1 "$(prefix)/share/man/man1/eidolon.1"
+	$(quiet)install -m 644 $(manual_page) "$(prefix)/share/man/man1/eidolon.1"
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
 	$(quiet)install -m 644 $(build)/packaging/completion.zsh "$(prefix)/$(ZSH_FUNCTIONS)/_eidolon"
-	$(quiet)install -m 644 $(build)/packaging/copyright $(manual) "$(prefix)/share/doc/eidolon"
-	$(quiet)find docs/examples -type f ! -name '*.tar' ! -name .gitignore | while read -r file; do \
-		install -D -m $$([ -x "$$file" ] && echo 755 || echo 644) "$$file" \
-			"$(prefix)/share/doc/eidolon/$${file#docs/}" || exit; \
-	done
-	$(quiet)install -D -m 644 -t "$(prefix)/share/doc/eidolon/qemu" $(wildcard cluster-sim/qemu-*.patch cluster-sim/qemu/*) third-party/lock
+	$(quiet)install -m 644 $(build)/packaging/copyright "$(prefix)/share/doc/eidolon"
+	$(quiet)packaging/manual "$(prefix)/share/doc/eidolon" "$(DESTDIR)"
 
 # By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
 uninstall:

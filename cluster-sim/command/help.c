@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster-sim/command/complete.h"
 #include "cluster-sim/command/compose/cli/table.h"
+#include "cluster-sim/command/slips.h"
 #include "cluster-sim/command/table.h"
 
 enum { WIDTH = 80, USAGE_INDENT = 15, LIST_INDENT = 27, NAME_BYTES = 64 };
@@ -31,7 +33,7 @@ const char help_overview[] =
     "Nodes and failover\n"
     "  node, move                    add, replace, stop or kill nodes; switch over\n"
     "  fault, capture, port, demo    cut links; capture or inject frames; run a demo\n"
-    "Options, defaults and an example: eidolon help COMMAND\n"
+    "Options, defaults and an example: eidolon help COMMAND     No progress: --quiet\n"
     "Everything, with exit codes: eidolon help --all     Release: eidolon --version\n";
 
 /* --- Layout --- */
@@ -97,6 +99,9 @@ void help_print_topic(const struct command *command)
         fputs(at == 0 ? "\noptions:\n" : "", stdout);
         char name[NAME_BYTES];
         (void)snprintf(name, sizeof name, "-%c, %s", option->letter, option->name);
+        if (option->alias != NULL) {
+            (void)snprintf(name, sizeof name, "%s, %s", option->alias, option->name);
+        }
         if (option->refused == NULL) {
             print_item(option->letter != 0 ? name : option->name, option->value, option->help,
                        option->fallback);
@@ -118,7 +123,20 @@ static void print_all(void)
             fputs(at == 0 ? "" : "\n", stdout);
             help_print_topic(command);
         }
+        for (const struct command *const *inner = command->subcommands;
+             inner != NULL && *inner != NULL; inner++) {
+            putchar('\n');
+            help_print_topic(*inner);
+        }
     }
+    puts("\ncommon arguments:");
+    print_item("-q, --quiet", NULL, global_quiet_option.help, NULL);
+    print_item("NODE", NULL, "a node's number, its host, or leader", NULL);
+    print_item("SIZE, MIB", NULL, "a size, as in 512M, 1G or 1T; a plain number is MiB", NULL);
+    print_item("S, MS", NULL,
+               "a time, as in 500ms, 90s, 2m or 1h30m; a plain number is seconds for S, and "
+               "milliseconds for MS",
+               NULL);
     puts("\nexit status:");
     print_item("0", NULL, "success", NULL);
     print_item("1", NULL, "failure; standard error says why, and what to do", NULL);
@@ -144,11 +162,9 @@ static void print_all(void)
 static bool print_subcommands(const char *name, const char *heading)
 {
     bool found = false;
-    size_t bytes = strlen(name);
     for (size_t at = 0; commands[at] != NULL; at++) {
         const struct command *command = commands[at];
-        if (command->summary != NULL && strncmp(command->name, name, bytes) == 0 &&
-            command->name[bytes] == ' ') {
+        if (command->summary != NULL && table_second_word(command, name) != NULL) {
             fputs(found ? "" : heading, stdout);
             print_item(command->name, NULL, command->summary, NULL);
             found = true;
@@ -160,25 +176,23 @@ static bool print_subcommands(const char *name, const char *heading)
     return found;
 }
 
-enum outcome help_print_command(const char *name)
+bool help_print_command(const char *name)
 {
-    bool found = false;
-    for (size_t at = 0; commands[at] != NULL; at++) {
-        const struct command *command = commands[at];
-        if (command->summary != NULL && strcmp(command->name, name) == 0) {
-            help_print_topic(command);
-            found = true;
-        }
+    const struct command *command = table_find(name);
+    const bool found = command != NULL && command->summary != NULL;
+    if (found) {
+        help_print_topic(command);
     }
-    return print_subcommands(name, found ? "\nsubcommands:\n" : "subcommands:\n") || found
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_USAGE, "there is no command `%s`; see: %s help", name,
-                              command_name());
+    return print_subcommands(name, found ? "\nsubcommands:\n" : "subcommands:\n") || found;
 }
 
 enum outcome help_command(int count, char **words)
 {
     char name[NAME_BYTES];
+    if (count > 0 && strcmp(words[0], "--complete") == 0) {
+        complete_print(count - 1, words + 1);
+        return OUTCOME_OK;
+    }
     const bool is_general =
         count > 0 && (strcmp(words[0], "help") == 0 || arguments_is_help(words[0]));
     const int most = is_general ? 1 : 2;
@@ -201,5 +215,9 @@ enum outcome help_command(int count, char **words)
         help_print_topic(compose_find(words[1]));
         return OUTCOME_OK;
     }
-    return help_print_command(name);
+    if (help_print_command(name)) {
+        return OUTCOME_OK;
+    }
+    return count > 1 && strcmp(words[0], "compose") == 0 ? compose_refuse("", words[1])
+                                                         : slips_refuse_command(count, words);
 }

@@ -8,42 +8,14 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/cluster/enter.h"
+#include "cluster-sim/command/cluster/leader.h"
 #include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/nodes/roster/client.h"
+#include "cluster-sim/command/slips.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"
-
-/* An option that selects a command, as in `backup --list`, may stand anywhere before `--`. */
-static void move_to_front(const char *option, int count, char **texts)
-{
-    for (int at = 0; at < count && strcmp(texts[at], "--") != 0; at++) {
-        char *text = texts[at];
-        if (strcmp(text, option) == 0) {
-            memmove(texts + 1, texts, (size_t)at * sizeof *texts);
-            texts[0] = text;
-            return;
-        }
-    }
-}
-
-/* How many of `texts` are the command's name; 0: it is another one. */
-static int match(const struct command *command, int count, char **texts)
-{
-    const char *space = strchr(command->name, ' ');
-    size_t bytes = space == NULL ? strlen(command->name) : (size_t)(space - command->name);
-    if (strlen(texts[0]) != bytes || memcmp(texts[0], command->name, bytes) != 0) {
-        return 0;
-    }
-    if (space == NULL) {
-        return 1;
-    }
-    if (space[1] == '-') {
-        move_to_front(space + 1, count - 1, texts + 1);
-    }
-    return count > 1 && strcmp(texts[1], space + 1) == 0 ? 2 : 0;
-}
 
 static enum outcome check_needs(const struct cluster *cluster, const struct command *command)
 {
@@ -70,11 +42,15 @@ static enum outcome do_command(const struct command *command, int count, char **
     struct arguments arguments;
     unsigned node = 0;
     if (arguments_take(&arguments, command, count, texts) != OUTCOME_OK) {
-        compose_hint(&arguments);
+        slips_hint(&arguments);
         return OUTCOME_USAGE;
     }
     if (arguments.help) {
-        return help_print_command(command->name);
+        (void)help_print_command(command->name);
+        return OUTCOME_OK;
+    }
+    if (arguments.quiet) {
+        progress_hold();
     }
     if (command->subcommands != NULL) {
         return compose_dispatch(&arguments, help_print_topic);
@@ -85,6 +61,7 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (command->deadline != NULL) {
         deadline_set(arguments_number(&arguments, command->deadline, 0));
     }
+    TRY(slips_check_directory(&arguments));
     TRY(enter_for_command(&cluster, arguments_word(&arguments, 0), command));
     if (command->refresh == REFRESH_ALWAYS ||
         (command->refresh == REFRESH_HOSTS && placement_of(&cluster)->has_agents)) {
@@ -92,6 +69,7 @@ static enum outcome do_command(const struct command *command, int count, char **
         TRY(command->refresh == REFRESH_ALWAYS ? refreshed : OUTCOME_OK);
     }
     TRY(check_needs(&cluster, command));
+    TRY(leader_replace_words(&cluster, &arguments));
     if (command->on_node != NULL) {
         TRY(cluster_parse_node(&cluster, arguments_word(&arguments, 1), &node));
         return command->on_node(&cluster, node);
@@ -99,39 +77,23 @@ static enum outcome do_command(const struct command *command, int count, char **
     return command->with(&cluster, &arguments);
 }
 
-/* No command is called so: what comes closest is named. */
-static enum outcome refuse(int count, char **texts)
-{
-    size_t bytes = strlen(texts[0]);
-    for (size_t at = 0; commands[at] != NULL; at++) {
-        const struct command *command = commands[at];
-        if (strncmp(command->name, texts[0], bytes) == 0 && command->name[bytes] == ' ') {
-            if (count > 1 && arguments_is_help(texts[1])) {
-                return help_print_command(texts[0]);
-            }
-            return outcome_fail(OUTCOME_USAGE,
-                                "`%s` needs a subcommand, as in: %s %s %s; see: %s help %s",
-                                texts[0], command_name(), command->name, arguments_usage(command),
-                                command_name(), texts[0]);
-        }
-    }
-    return outcome_fail(OUTCOME_USAGE, "there is no command `%s`; see: %s help", texts[0],
-                        command_name());
-}
-
 static enum outcome run(int count, char **texts)
 {
+    if (count > 1 && arguments_is_one_of(texts[0], "--quiet|-q")) {
+        progress_hold();
+        count--;
+        texts++;
+    }
     if (strcmp(texts[0], "help") == 0 || arguments_is_help(texts[0])) {
         return help_command(count - 1, texts + 1);
     }
-    for (size_t at = 0; commands[at] != NULL; at++) {
-        const struct command *command = commands[at];
-        int words = match(command, count, texts);
-        if (words > 0) {
-            return do_command(command, count - words, texts + words);
-        }
+    int words;
+    const struct command *command = table_match(count, texts, &words);
+    if (command != NULL) {
+        return do_command(command, count - words, texts + words);
     }
-    return refuse(count, texts);
+    return count > 1 && arguments_is_help(texts[1]) ? help_command(1, texts)
+                                                    : slips_refuse_command(count, texts);
 }
 
 int main(int count, char **texts)
@@ -150,6 +112,9 @@ int main(int count, char **texts)
     enum outcome outcome = run(count - 1, texts + 1);
     if ((fflush(stdout) != 0 || ferror(stdout)) && outcome == OUTCOME_OK) {
         outcome = outcome_fail(OUTCOME_FAILED, "standard output cannot be written");
+    }
+    if (outcome != OUTCOME_OK) {
+        progress_release();
     }
     return (int)outcome;
 }

@@ -199,6 +199,7 @@ static const struct command cmd_version = {
 /* --- The table --- */
 
 extern const struct command cmd_list, cmd_host_drain, cmd_host_resume, cmd_node_ready, cmd_migrate;
+extern const struct command cmd_network_ports;
 extern const struct command cmd_call, cmd_check, cmd_compose, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
     cmd_down, cmd_ps, cmd_shell, cmd_attach, cmd_ssh, cmd_exec, cmd_run, cmd_session_list,
@@ -232,7 +233,7 @@ const struct command *const commands[] = {
     &cmd_object_grant, &cmd_object_revoke, &cmd_object_link, &cmd_object_unlink, &cmd_object_links,
     &cmd_desktop, &cmd_screen, &cmd_forward_list,
     &cmd_forward_remove, &cmd_forward, &cmd_move, &cmd_ntp, &cmd_vlan, &cmd_network_set,
-    &cmd_upgrade, &cmd_resize, &cmd_scrub,
+    &cmd_network_ports, &cmd_upgrade, &cmd_resize, &cmd_scrub,
     &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,
     &cmd_world_renew, &cmd_node_stop, &cmd_node_start, &cmd_node_kill, &cmd_node_lose_disk,
     &cmd_node_add, &cmd_node_remove, &cmd_node_replace, &cmd_node_set,
@@ -246,3 +247,55 @@ const struct command *const commands[] = {
     &cmd_switch, &cmd_guard, NULL,
 };
 /* clang-format on */
+
+/* An option that selects a command, as in `backup --list`, may stand anywhere before `--`. */
+static void move_to_front(const char *option, int count, char **texts)
+{
+    for (int at = 0; at < count && strcmp(texts[at], "--") != 0; at++) {
+        char *text = texts[at];
+        if (strcmp(text, option) == 0) {
+            memmove(texts + 1, texts, (size_t)at * sizeof *texts);
+            texts[0] = text;
+            return;
+        }
+    }
+}
+
+const char *table_first_word(const struct command *command, char word[TABLE_WORD_BYTES])
+{
+    (void)snprintf(word, TABLE_WORD_BYTES, "%.*s", (int)strcspn(command->name, " "), command->name);
+    return word;
+}
+
+const char *table_second_word(const struct command *command, const char *first)
+{
+    const size_t bytes = strlen(first);
+    return strncmp(command->name, first, bytes) == 0 && command->name[bytes] == ' '
+               ? command->name + bytes + 1
+               : NULL;
+}
+
+const struct command *table_find(const char *name)
+{
+    const struct command *const *at = commands;
+    while (*at != NULL && strcmp((*at)->name, name) != 0) {
+        at++;
+    }
+    return *at;
+}
+
+const struct command *table_match(int count, char **texts, int *name_words)
+{
+    for (const struct command *const *at = commands; *at != NULL && count > 1; at++) {
+        const char *second = table_second_word(*at, texts[0]);
+        if (second != NULL && second[0] == '-') {
+            move_to_front(second, count - 1, texts + 1);
+        }
+        if (second != NULL && strcmp(texts[1], second) == 0) {
+            *name_words = 2;
+            return *at;
+        }
+    }
+    *name_words = 1;
+    return strchr(texts[0], ' ') == NULL ? table_find(texts[0]) : NULL;
+}

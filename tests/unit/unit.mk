@@ -77,10 +77,11 @@ $(call unit_test,page_view,$(call in_command,disks/page_view))
 $(call unit_test,child,$(call in_command,base/child base/file))
 
 # What a user types.
-$(call unit_test,arguments,$(call in_command,base/amount base/arguments base/file base/outcome))
+$(call unit_test,arguments,$(call in_command,base/amount base/arguments base/file \
+	base/nearest base/outcome))
 
 compose_reader := $(filter cluster-sim/command/compose/file/%,$(command_sources)) \
-	$(call in_command,base/names base/plain)
+	$(call in_command,base/names base/nearest base/plain)
 $(call unit_test,compose_keys compose_merge compose_syntax, \
 	$(compose_reader) $(call in_command,base/file),-ljansson -lyaml)
 $(call unit_test,log_cursor,$(call in_command,nodes/log_cursor compose/cli/log_time))
@@ -92,7 +93,8 @@ $(call unit_test,file_stream,$(wildcard objects/programs/file_stream/*.c) \
 	-larchive)
 
 # Which moment a user means, and what a node tells of them.
-$(call unit_test,past,$(call in_command,history/past base/timestamp base/when base/file))
+$(call unit_test,past,$(call in_command,history/past base/amount base/timestamp \
+	base/when base/file))
 
 $(call unit_test,member_plan,$(call in_command,fleet/members/plan state/hosts base/file base/outcome))
 $(call unit_test,member_text, \
@@ -108,7 +110,8 @@ $(call unit_test,$(addprefix status_,advice behind conditions storage), \
 $(call unit_test,status_conditions status_storage, \
 	$(call in_command,base/json base/timestamp base/names base/outcome),-ljansson)
 $(call unit_test,status_storage,$(call in_command,status/status_storage))
-$(call unit_test,status_conditions,$(call in_command,status/status_conditions state/host_space))
+$(call unit_test,status_conditions, \
+	$(call in_command,status/status_conditions state/host_space state/node_identity))
 $(call unit_test,status_advice, \
 	$(call in_command,status/status_advice state/hosts state/placement base/outcome))
 
@@ -185,7 +188,6 @@ $(call unit_test,screen,objects/session/screen.c objects/session/picture.c libvt
 $(call unit_test,web,$(web_protocol_sources) libhttp.a libhashes.a)
 
 $(call unit_test,ssh_login ssh_channels,$(ssh_engine_sources) $(ssh_engine_libraries))
-$(call unit_test,ssh_memory,objects/ssh/ssh_memory.c)
 $(call unit_test,kem,objects/ssh/kem.c libkem.a)
 $(call unit_test,signature authorized_line,objects/ssh/signature.c objects/ssh/wire.c libbearssl.a)
 $(call unit_test,authorized_line,objects/ssh/authorized_line.c)
@@ -205,6 +207,7 @@ $(call unit_test,linux_memory,objects/linux/process/shortage.c \
 	$(addprefix objects/linux/memory/,fork.c frame_locks.c frames.c mappings.c page_fault.c \
 		regions.c region_slab.c space.c sweep.c tables.c writable_code.c zone.c))
 $(call unit_test,program_memory,objects/linux/memory/program_memory.c)
+$(call unit_test,shortage,objects/linux/process/shortage.c)
 $(call unit_test,dirtying,objects/linux/process/dirtying.c)
 
 $(call unit_test,relay,$(addprefix objects/programs/relay/,buffer.c message.c stream.c),-ljansson)

@@ -24,6 +24,32 @@ bool amount_parse_mib(const char *text, unsigned *mib)
     return true;
 }
 
+bool amount_parse_ms(const char *text, uint64_t *ms)
+{
+    static const struct {
+        const char *name;
+        unsigned ms;
+    } units[] = {{"d", 86400000}, {"h", 3600000}, {"min", 60000},
+                 {"m", 60000},    {"s", 1000},    {"ms", 1}};
+    uint64_t sum = 0;
+    bool has_any = false;
+    for (unsigned at = 0; at < sizeof units / sizeof units[0]; at++) {
+        const size_t digits = strspn(text, "0123456789");
+        const size_t letters = strcspn(text + digits, "0123456789");
+        if (digits > 0 && digits <= 9 && letters == strlen(units[at].name) &&
+            memcmp(text + digits, units[at].name, letters) == 0) {
+            sum += strtoull(text, NULL, 10) * units[at].ms;
+            text += digits + letters;
+            has_any = true;
+        }
+    }
+    if (!has_any || *text != 0) {
+        return false;
+    }
+    *ms = sum;
+    return true;
+}
+
 const char *amount_of_bytes(uint64_t bytes, char text[AMOUNT_BYTES])
 {
     const unsigned long long mib = bytes >> 20, tenths = (mib * 10 + 512) >> 10;

@@ -13,6 +13,10 @@ enum { AMOUNT_BYTES = 32 };
  * False: `text` is none of these, or has more than nine digits as MiB. */
 MUST_CHECK bool amount_parse_mib(const char *text, unsigned *mib);
 
+/* `90s`, `2m`, `2min`, `1h30m`, `1d` or `500ms`. False: `text` is none of these, has no unit, or
+ * has more than nine digits in a row. */
+MUST_CHECK bool amount_parse_ms(const char *text, uint64_t *ms);
+
 /* `118 MiB`, `1.5 GiB`, `200 GiB`. Returns `text`. */
 const char *amount_of_bytes(uint64_t bytes, char text[AMOUNT_BYTES]);
 /* `40 s`, `12 min`, `5 h`, `3 days`; at least a second. Returns `text`. */

@@ -8,13 +8,15 @@
  *   FILE [ARGUMENT...]               so is everything after FILE, including options
  *   [VALUE...]                       any words, including negative numbers
  *
- * The name of a word or value gives its type: N, MIB, MS, S and PORT are integers, a SIZE may have
- * a unit (amount.h), `table|json` is a choice, and anything else (`ADDRESS|none`, too) is text.
+ * The name of a word or value gives its type: N and PORT are integers, `table|json` is a choice,
+ * and anything else (`ADDRESS|none`, too) is text. A SIZE, MIB, MS or S may have a unit (amount.h);
+ * the parser converts the last three, so that handlers see plain numbers.
  * ARGUMENT_MAPPING is one required word; its brackets mark optional parts.
  *
- * Words and options come in any order; `--` ends the options. `-` is a word; in a form without
- * options, so is anything that begins with it, except --help and -h. On failure, functions print
- * the reason, with the form if that helps, and return USAGE. */
+ * Words and options come in any order; `--` ends the options. Every command takes --help and
+ * --quiet. `-` is a word; in a form without options, so is anything else that begins with it, if
+ * the form has room. On failure, functions print the reason, with the nearest option or the form
+ * if that helps, and return USAGE. */
 #ifndef EIDOLON_COMMAND_ARGUMENTS_H
 #define EIDOLON_COMMAND_ARGUMENTS_H
 
@@ -24,7 +26,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 
-enum { ARGUMENT_OPTIONS_MAX = 40, ARGUMENT_VARIABLES_MAX = 256 };
+enum { ARGUMENT_OPTIONS_MAX = 40, ARGUMENT_VARIABLES_MAX = 256, ARGUMENT_FORM_BYTES = 64 };
 
 struct command;
 
@@ -37,6 +39,7 @@ struct command_option {
     enum { OPTION_ONCE, OPTION_VARIABLES, OPTION_PACKAGES, OPTION_REPEATED } list;
     char letter;         /* its short form, as in -d, -dt5 or -t 5; or 0 */
     const char *refused; /* why it is refused, and what to do; the help omits such an option */
+    const char *alias;   /* a second name; or NULL */
 };
 
 struct arguments {
@@ -45,6 +48,8 @@ struct arguments {
     char **rest; /* the unparsed arguments, NULL-terminated */
     int rest_count;
     bool help; /* --help or -h was given */
+    bool quiet;
+    const struct command_option *unfinished; /* after a failure: it is last, and lacks its value */
     const struct command *command;
     const char *values[ARGUMENT_OPTIONS_MAX];      /* of its options; NULL: not given; "": a flag */
     const char *variables[ARGUMENT_VARIABLES_MAX]; /* of the option that takes NAME=VALUE */
@@ -57,9 +62,11 @@ struct arguments {
     } repeats[ARGUMENT_VARIABLES_MAX]; /* of all options with OPTION_REPEATED */
     unsigned repeat_count;
     bool is_negated[ARGUMENT_OPTIONS_MAX];
+    char numbers[ARGUMENT_OPTIONS_MAX][24]; /* values that had a unit, without it */
 };
 
 #define ARGUMENT_MAPPING "[LOCAL:]PORT[/udp]"
+#define ARGUMENT_NODE_KINDS "NODE|A|B"
 
 struct port_mapping {
     uint16_t local; /* 0: not given */
@@ -72,6 +79,16 @@ MUST_CHECK bool arguments_parse_mapping(const char *text, struct port_mapping *m
 
 /* The form with its options spelled out. Valid until the next call. */
 const char *arguments_usage(const struct command *command);
+
+/* The name in the form of the word number `at`, from 0. False: the form has no such word. */
+MUST_CHECK bool arguments_kind(const struct command *command, int at,
+                               char kind[ARGUMENT_FORM_BYTES]);
+
+/* The one of the command's `subcommands` that `word` names, or NULL. */
+const struct command *arguments_subcommand(const struct command *command, const char *word);
+
+/* Is `text` one of the words between the bars of `choices`? */
+bool arguments_is_one_of(const char *text, const char *choices);
 
 /* Is `text` --help or -h? */
 bool arguments_is_help(const char *text);
@@ -109,6 +126,9 @@ unsigned arguments_mib(const struct arguments *arguments, const struct command_o
 /* Whether output_option selects JSON. */
 bool arguments_want_json(const struct arguments *arguments);
 
-extern const struct command_option output_option, yes_option;
+/* The rest of the declaration of an option that is named "-o". */
+#define OPTION_OUTPUT .letter = 'o', .alias = "--output"
+
+extern const struct command_option output_option, yes_option, global_quiet_option;
 
 #endif

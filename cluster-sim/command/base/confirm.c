@@ -11,6 +11,7 @@ bool confirm_has_terminal(void)
 enum outcome confirm_ask(const char *question, const char *refusal)
 {
     char answer[16] = "";
+    progress_release();
     (void)fprintf(stderr, "%s [y/N] ", question);
     if (fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y')) {
         return OUTCOME_OK;

@@ -111,6 +111,7 @@ enum {
     COMMAND_AGENT_END_MS = 25000,           /* for an agent to end its node, by force if it must */
     COMMAND_AGENT_MARGIN_MS = 500,          /* the background process says in time that there was no answer in time */
     COMMAND_MONITOR_IDLE_MS = 450000,       /* the background process of who may only look ends when nobody asked for so long; no period of a monitor's */
+    COMMAND_DIRECTORY_CHECK_MS = 5000,      /* how often to check whether DIR was deleted */
     COMMAND_LOOKUP_LOOK_MS = 20,            /* how often to see whether a host's name was found */
 
     /* The tunnel into the world of a cluster on hosts. */

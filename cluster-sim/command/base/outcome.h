@@ -23,6 +23,11 @@ __attribute__((format(printf, 2, 3))) enum outcome outcome_fail(enum outcome cod
 /* Print a line of progress to stderr. */
 __attribute__((format(printf, 1, 2))) void progress(const char *format, ...);
 
+/* For --quiet: from now on, hold back progress, except for lines with `warning:`. progress_release prints what is held, at most the
+ * last MiB; it is called before a failure or a question, which those lines may explain. */
+void progress_hold(void);
+void progress_release(void);
+
 /* How the user called the command, quoted for a shell if it must be: for lines that can be typed as they stand. Set once by main. */
 void command_name_set(const char *name);
 const char *command_name(void);

@@ -36,7 +36,8 @@ bool own_file_exists(enum own_file file, char path[PATH_MAX])
         return false;
     }
     int directory_bytes = (int)(strrchr(command, '/') - command);
-    const char *const ways[] = {places[file].built, places[file].installed};
+    /* The installed place first: in /usr/bin, the distribution's QEMU is beside the command. */
+    const char *const ways[] = {places[file].installed, places[file].built};
     for (unsigned at = 0; at < sizeof ways / sizeof ways[0]; at++) {
         int bytes = snprintf(path, PATH_MAX, "%.*s/%s", directory_bytes, command, ways[at]);
         if (bytes < PATH_MAX && access(path, F_OK) == 0) {

@@ -1,6 +1,6 @@
 /* Locates the files that ship with this command, relative to the executable in its build directory
- * or installation prefix. So an installed tree is relocatable, and a build never uses installed
- * files. packaging/install.mk installs them. */
+ * or installation prefix. So an installed tree is relocatable, and a build uses no files of an
+ * installation elsewhere. packaging/install.mk installs them. */
 #ifndef EIDOLON_COMMAND_OWN_FILES_H
 #define EIDOLON_COMMAND_OWN_FILES_H
 

@@ -1,29 +1,15 @@
 #include "cluster-sim/command/base/when.h"
 
-#include <string.h>
-
-#include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/amount.h"
 
 bool when_parse_duration(const char *text, uint64_t *seconds)
 {
-    static const struct {
-        char unit;
-        unsigned seconds;
-    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-    char number[16];
-    uint64_t count;
-    size_t bytes = strlen(text);
-    if (bytes < 2 || bytes >= sizeof number) {
+    uint64_t ms;
+    if (!amount_parse_ms(text, &ms) || ms % 1000 != 0) {
         return false;
     }
-    text_copy(number, bytes, text);
-    for (unsigned at = 0; at < sizeof units / sizeof units[0]; at++) {
-        if (text[bytes - 1] == units[at].unit && parse_number(number, 0, 100000000, &count)) {
-            *seconds = count * units[at].seconds;
-            return true;
-        }
-    }
-    return false;
+    *seconds = ms / 1000;
+    return true;
 }
 
 static bool parse_age(const char *text, time_t now, struct when *when)

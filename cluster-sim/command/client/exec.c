@@ -338,6 +338,18 @@ enum outcome exec_send_with_input(struct exec_request *request, const char *targ
     return feeding.unknown ? exec_send(request) : outcome;
 }
 
+void exec_hint_shell(const char *directory, const char *source)
+{
+    char program[NAME_MAX], word[PATH_MAX];
+    (void)snprintf(program, sizeof program, "%.*s", (int)strcspn(source, " "), source);
+    if (isatty(STDERR_FILENO) && strpbrk(source, "\n([") == NULL && strstr(source, " = ") == NULL &&
+        program[0] != 0 && (program[0] == '/' || file_in_path(program))) {
+        text_shell_word(word, sizeof word, directory);
+        progress("this session runs Python; for a Linux command, use: %s shell %s -- %s ...",
+                 command_name(), word, program);
+    }
+}
+
 /* If the source is `-`, it is standard input, and the program has none. */
 static enum outcome exec_source(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -364,6 +376,8 @@ static enum outcome exec_source(struct cluster *cluster, const struct arguments 
         strpbrk(source, " \n()[=/") == NULL && access(COMPOSE_LOCK_FILE, F_OK) == 0) {
         progress("`exec` runs Python; for a Compose service, use: %s compose %s exec %s PROGRAM",
                  command_name(), cluster->shown, source);
+    } else if (outcome == OUTCOME_FAILED) {
+        exec_hint_shell(arguments_word(arguments, 0), source);
     }
     return outcome;
 }

@@ -48,4 +48,7 @@ MUST_CHECK enum outcome exec_ask(struct exec_request *request, char **answer, si
 
 extern const struct command_option session_option;
 
+/* At a terminal, name `shell` if `source` looks like a Linux command rather than Python. */
+void exec_hint_shell(const char *directory, const char *source);
+
 #endif

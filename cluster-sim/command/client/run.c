@@ -21,6 +21,7 @@
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/run_linux.h"
@@ -238,6 +239,13 @@ static enum outcome execute(const struct program *program)
     if (source == NULL) {
         return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
     }
+    if (strlen(source) > COMMAND_SOURCE_BYTES_MAX) {
+        free(source);
+        return outcome_fail(OUTCOME_FAILED,
+                            "run failed: its arguments are too long: the limit is %d KiB; pass the "
+                            "data in a file, or on standard input",
+                            COMMAND_SOURCE_BYTES_MAX >> 10);
+    }
     struct exec_request request = {.cluster = program->cluster,
                                    .what = "run",
                                    .target = target,
@@ -400,6 +408,16 @@ static enum outcome find_program(struct program *program, const char *path)
     }
     if (!S_ISREG(facts.st_mode)) {
         return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: it is not a regular file", path);
+    }
+    if (facts.st_size > (off_t)RUN_PROGRAM_MIB_MAX << 20) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "`%s` cannot be run: `run` takes a program of at most %d GiB; copy a "
+                            "larger one with `put`, and start it with `shell`",
+                            path, RUN_PROGRAM_MIB_MAX >> 10);
+    }
+    const char *too_large = input_limit_check(program->cluster, (uint64_t)facts.st_size);
+    if (too_large != NULL) {
+        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be run: %s", path, too_large);
     }
     text_copy(program->directory, sizeof program->directory, program->file);
     char *last = strrchr(program->directory, '/');

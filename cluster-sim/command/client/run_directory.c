@@ -1,11 +1,13 @@
 #include "cluster-sim/command/client/run_directory.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "objects/programs/file_stream/walk.h"
 
@@ -32,21 +34,16 @@ bool run_is_source(const char *path, const char *name, bool directory)
 
 bool run_may_be_application(const char *path)
 {
-    FILE *file = fopen(path, "re");
-    char *line = NULL;
-    size_t room = 0;
-    bool has_module = false, has_name = false;
-    while (file != NULL && !(has_module && has_name) && ftello(file) < RUN_BYTES_MAX &&
-           getline(&line, &room, file) > 0) {
-        has_module = has_module || strstr(line, "eidolon") != NULL;
-        has_name =
-            has_name || strstr(line, "update") != NULL || strstr(line, "application") != NULL;
+    char *text;
+    size_t bytes;
+    const int error = file_load(path, RUN_BYTES_MAX, &text, &bytes);
+    if (error != 0) {
+        return error == EFBIG;
     }
-    free(line);
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return has_module && has_name;
+    const bool may_be = strstr(text, "eidolon") != NULL &&
+                        (strstr(text, "update") != NULL || strstr(text, "application") != NULL);
+    free(text);
+    return may_be;
 }
 
 uint64_t run_mix(uint64_t mark, uint64_t value)

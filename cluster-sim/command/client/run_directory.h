@@ -10,6 +10,7 @@
 enum {
     RUN_FILES_MAX = 2000, /* a larger directory is not taken for a program's */
     RUN_BYTES_MAX = 16 << 20,
+    RUN_PROGRAM_MIB_MAX = 2048, /* the reach of x86-64 code; a larger file is a slip */
     RUN_DEPTH_MAX = 32
 };
 

@@ -19,6 +19,7 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
+#include "objects/world/port/limits.h"
 
 const struct command_option shell_session_option = {
     "--session", "NAME",
@@ -106,12 +107,13 @@ static bool window_size(struct winsize *size)
 }
 
 /* Encode the request as strings, each with a one-character tag. `terminal`: its type, or NULL. The
- * caller frees the result. NULL: out of memory. */
+ * caller frees the result. NULL: it is too long, or memory is short; reported. */
 static char *write_request(const struct shell_program *program, const char *terminal, size_t *bytes)
 {
     char *wish = NULL;
     FILE *texts = open_memstream(&wish, bytes);
     if (texts == NULL) {
+        (void)outcome_fail(OUTCOME_FAILED, "there is no memory");
         return NULL;
     }
     for (int at = 0; at < program->count; at++) {
@@ -131,7 +133,15 @@ static char *write_request(const struct shell_program *program, const char *term
         (void)window_size(&size);
         fprintf(texts, "t%ux%u%ceTERM=%s%c", size.ws_col, size.ws_row, 0, terminal, 0);
     }
-    return fclose(texts) == 0 ? wish : NULL;
+    if (fclose(texts) == 0 && *bytes <= PORT_REQUEST_BYTES_MAX) {
+        return wish;
+    }
+    free(wish);
+    (void)outcome_fail(OUTCOME_FAILED,
+                       "%s failed: its arguments and environment are too long: the limit is "
+                       "%u KiB; pass the data in a file, or on standard input",
+                       program->what, PORT_REQUEST_BYTES_MAX >> 10);
+    return NULL;
 }
 
 /* --- What the world says ---------------------------------------------------------------------- */
@@ -405,18 +415,20 @@ int shell_run(const struct shell_program *program)
     char first[48];
     size_t bytes = 0;
     run = (struct run){.program = program, .descriptor = -1, .heard_ms = clock_ms()};
-    if (terminal_connect(program->cluster, program->what, 0, &run.descriptor) != OUTCOME_OK) {
-        return SHELL_FAILED;
-    }
     begin_terminal(&run);
     const char *kind = getenv("TERM") == NULL ? "xterm" : getenv("TERM");
     char *wish = write_request(program, run.terminal ? kind : NULL, &bytes);
+    if (wish == NULL ||
+        terminal_connect(program->cluster, program->what, 0, &run.descriptor) != OUTCOME_OK) {
+        free(wish);
+        return SHELL_FAILED;
+    }
     (void)snprintf(first, sizeof first, "program %zu\n", bytes);
     if (!program->is_viewer) {
         take_signals();
     }
-    bool connected = wish != NULL && say(&run, first) &&
-                     descriptor_write(run.descriptor, wish, bytes, &(sig_atomic_t){0}) == 0;
+    bool connected =
+        say(&run, first) && descriptor_write(run.descriptor, wish, bytes, &(sig_atomic_t){0}) == 0;
     free(wish);
     set_raw(&run);
     while (connected && !run.over) {
@@ -447,9 +459,11 @@ static int run_in_session(const struct shell_program *program, const char *sessi
         return OUTCOME_USAGE;
     }
     char *wish = write_request(program, "xterm-256color", &bytes);
-    enum outcome outcome = wish == NULL ? outcome_fail(OUTCOME_FAILED, "there is no memory")
-                                        : sessions_begin(cluster, session, wish, bytes,
-                                                         !watches || !program->logs_in, &begun);
+    if (wish == NULL) {
+        return SHELL_FAILED;
+    }
+    enum outcome outcome =
+        sessions_begin(cluster, session, wish, bytes, !watches || !program->logs_in, &begun);
     free(wish);
     if (outcome == OUTCOME_OK && !begun && !program->logs_in && !watches) {
         outcome = outcome_fail(OUTCOME_FAILED,

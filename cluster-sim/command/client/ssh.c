@@ -11,6 +11,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
@@ -100,7 +101,7 @@ static enum outcome check_keys(void)
 }
 
 /* In a world of Linux programs ssh itself would take the name for a user's. */
-static enum outcome check_session_is_there(const char *session)
+static enum outcome check_session_is_there(const char *session, const struct arguments *arguments)
 {
     struct system_look look;
     enum outcome outcome = system_ask(cluster, "ssh", &look);
@@ -108,10 +109,20 @@ static enum outcome check_session_is_there(const char *session)
     if (outcome == OUTCOME_OK && look.python >= PYTHON_THERE) {
         outcome = system_has_user(cluster, "ssh", session, &may_be_user);
     }
-    if (outcome != OUTCOME_OK || !may_be_user) {
-        return outcome; /* a session of Python is made for who comes */
+    TRY(outcome);
+    if (!may_be_user && arguments->rest_count > 0) {
+        exec_hint_shell(arguments_word(arguments, 0), arguments->rest[0]);
+    }
+    if (!may_be_user && arguments_word(arguments, 1) == NULL) {
+        return OUTCOME_OK;
     }
     outcome = sessions_find(cluster, "ssh", session);
+    if (outcome == OUTCOME_NOT_FOUND && !may_be_user) {
+        progress("creating the Python session `%s`; for a Linux command, use: %s shell %s -- "
+                 "PROGRAM",
+                 session, command_name(), cluster->shown);
+        return OUTCOME_OK;
+    }
     return outcome != OUTCOME_NOT_FOUND
                ? outcome
                : outcome_fail(outcome,
@@ -200,7 +211,7 @@ static enum outcome ssh_command(struct cluster *entered, const struct arguments 
         }
     }
     if (has_users && !config) {
-        TRY(check_session_is_there(session));
+        TRY(check_session_is_there(session, arguments));
     }
     TRY(check_keys());
     TRY(node_ops(cluster)->find_ssh(cluster, ssh_endpoint.address, &ssh_endpoint.port));

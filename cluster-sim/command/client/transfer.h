@@ -19,6 +19,9 @@ MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct argum
 MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point,
                                             const char *object, const char *path);
 
+#define TRANSFER_BAD_PATH \
+    "a name has more than 255 bytes, the path is too long, or links form a loop"
+
 /* Turn the user's `named` into a path in the world, without '/' at its ends. USAGE: reported. */
 MUST_CHECK enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]);
 

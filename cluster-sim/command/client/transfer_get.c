@@ -48,6 +48,7 @@ static const char *refusal_of(const struct getting *getting, enum status status)
                    ? "it is neither a file nor a directory, or a link to a directory within another"
                      "; for an object, use `object export`"
                : status == STATUS_REFUSED ? "it cannot be read"
+               : status == STATUS_INVALID ? TRANSFER_BAD_PATH
                                           : status_sentence(status);
     }
     switch (status) {
@@ -272,7 +273,8 @@ enum outcome transfer_name(const char *named, char object[REMOTE_NAME_BYTES_MAX]
         return outcome_fail(OUTCOME_USAGE, "the object's name is empty");
     }
     if (strlen(named + strspn(named, "/")) >= REMOTE_NAME_BYTES_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "the object's name is too long");
+        return outcome_fail(OUTCOME_USAGE, "the object's name is too long: the limit is %d bytes",
+                            REMOTE_NAME_BYTES_MAX - 1);
     }
     text_copy(object, REMOTE_NAME_BYTES_MAX, named + strspn(named, "/"));
     for (size_t bytes = strlen(object); bytes > 0 && object[bytes - 1] == '/'; bytes--) {

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/client/remote.h"
 #include "include/check.h"
 #include "objects/programs/file_stream/walk.h"
@@ -54,7 +55,7 @@ static const char *refusal_of_system(enum status status)
     case STATUS_NO_MEMORY:
         return "the world's memory is full; nothing of it was stored; remove files to make room";
     case STATUS_INVALID:
-        return "the path is too long, or links in it form a loop";
+        return TRANSFER_BAD_PATH;
     case STATUS_REFUSED:
     case STATUS_NOT_FOUND:
         return "no file can be made there";
@@ -187,13 +188,13 @@ static FILE *open_temporary(void)
 
 /* A request begins with the size, which a pipe or a file of /proc does not tell. So this replaces
  * the source, whose first piece is read, by a temporary copy. */
-static void spool(struct source *source, uint64_t bytes_max)
+static void spool(struct source *source, const struct cluster *cluster)
 {
     static char why[160];
     FILE *copy = open_temporary();
     bool is_written = copy != NULL;
-    for (source->bytes = 0;
-         is_written && source->wrong == NULL && source->got > 0 && source->bytes <= bytes_max;) {
+    for (source->bytes = 0; is_written && source->wrong == NULL && source->got > 0 &&
+                            input_limit_check(cluster, source->bytes) == NULL;) {
         source->bytes += source->got;
         is_written = fwrite(piece, 1, source->got, copy) == source->got;
         if (is_written) {
@@ -218,18 +219,13 @@ static void spool(struct source *source, uint64_t bytes_max)
 /* Read the first piece, and find the size. */
 static void begin_source(struct source *source, const struct cluster *cluster)
 {
-    const unsigned world_mib = cluster->world_memory_mib;
-    const uint64_t bytes_max =
-        (uint64_t)(world_mib > COMMAND_WORLD_MEMORY_MIB_MAX ? world_mib
-                                                            : COMMAND_WORLD_MEMORY_MIB_MAX)
-        << 20;
     read_piece(source);
     source->bytes = source->got < sizeof piece ? source->got : (uint64_t)source->facts.st_size;
     if (source->bytes < source->got) {
-        spool(source, bytes_max);
+        spool(source, cluster);
     }
-    if (source->bytes > bytes_max) {
-        source->wrong = "it is larger than this world";
+    if (source->wrong == NULL) {
+        source->wrong = input_limit_check(cluster, source->bytes);
     }
 }
 
@@ -438,7 +434,8 @@ static enum outcome put_all(const struct cluster *cluster, int count, char **pat
     bool into = !named || count > 1 || to[strlen(to) - 1] == '/';
     if (named && snprintf(directory, sizeof directory, "%s%s", to,
                           into && to[strlen(to) - 1] != '/' ? "/" : "") >= (int)sizeof directory) {
-        return outcome_fail(OUTCOME_USAGE, "the path after --to is too long");
+        return outcome_fail(OUTCOME_USAGE, "the path after --to is too long: the limit is %d bytes",
+                            REMOTE_NAME_BYTES_MAX - 1);
     }
     enum outcome outcome = refuse_same_names(cluster, count, paths), worst = OUTCOME_OK;
     outcome = outcome == OUTCOME_OK ? remote_open(&remote, cluster, "put") : outcome;
@@ -474,7 +471,7 @@ static bool looks_like_destination(const char *previous, const char *last)
     return previous[0] != '/' || stat(last, &facts) != 0 || S_ISDIR(facts.st_mode);
 }
 
-static enum outcome warn_of_last_path(const char *last)
+static enum outcome warn_of_last_path(const char *last, bool is_confirmed)
 {
     char word[PATH_MAX];
     text_shell_word(word, sizeof word, last);
@@ -482,8 +479,9 @@ static enum outcome warn_of_last_path(const char *last)
         "warning: %s is a source, not the destination: it is copied from this machine into the "
         "world's /, where it replaces files of the same name; for a destination, write --to %s",
         word, last[0] == '/' ? word : "PATH");
-    return confirm_has_terminal() ? confirm_ask("Copy it from this machine?", "nothing was copied")
-                                  : OUTCOME_OK;
+    return confirm_has_terminal() && !is_confirmed
+               ? confirm_ask("Copy it from this machine?", "nothing was copied")
+               : OUTCOME_OK;
 }
 
 static enum outcome transfer_put(struct cluster *cluster, const struct arguments *arguments)
@@ -495,7 +493,7 @@ static enum outcome transfer_put(struct cluster *cluster, const struct arguments
         return outcome_fail(OUTCOME_USAGE, "--to needs the name of an object");
     }
     if (to == NULL && count > 1 && looks_like_destination(paths[count - 2], paths[count - 1])) {
-        TRY(warn_of_last_path(paths[count - 1]));
+        TRY(warn_of_last_path(paths[count - 1], arguments_has(arguments, &yes_option)));
     }
     return put_all(cluster, count, paths, to);
 }
@@ -506,7 +504,7 @@ const struct command cmd_put = {
     .summary = "copy files and directories into the world",
     .details = "Every PATH is a source. If the last one looks like a destination and --to is "
                "absent, it warns, and at a terminal asks first.",
-    .options = {&to_option},
+    .options = {&to_option, &yes_option},
     .example = "put demo index.html --to /srv/www/",
     .with = transfer_put,
 };

@@ -28,20 +28,19 @@ static const struct command_option ntp_option = {
     "--ntp", "ADDRESS", .help = "NTP server of the nodes, as IPV4[:PORT]", .fallback = "none"};
 static const struct command_option system_option = {
     "--system", "FILE",
-    .help = "root file system: small, debian, desktop (a graphical Debian), a directory, a tar "
-            "archive, a container image from `docker save`, or docker://IMAGE, which needs skopeo; "
-            "debian and desktop need mmdebstrap",
+    .help = "root file system: small, debian (also debian12), debian13, desktop (a graphical "
+            "Debian 12), a directory, a tar archive, a container image from `docker save`, or "
+            "docker://IMAGE, which needs skopeo; a Debian needs mmdebstrap",
     .fallback = "small"};
 static const struct command_option env_option = {
     "--env", "NAME=VALUE", .help = "environment variable for the world's programs; may be repeated",
     .fallback = "none", .list = OPTION_VARIABLES};
 static const struct command_option package_option = {
     "--package", "NAME",
-    .help = "Debian package to install, with --system debian or desktop; may be repeated",
+    .help = "Debian package to install, with --system debian, debian13 or desktop; may be repeated",
     .fallback = "none", .list = OPTION_PACKAGES};
 static const struct command_option cpu_option = {
-    "--cpu", "LEVEL", .help = "x86-64-v2, or x86-64-v3 with AVX2; the world keeps it",
-    .fallback = "x86-64-v2"};
+    "--cpu", "LEVEL", .help = "x86-64-v2, or x86-64-v3 with AVX2", .fallback = "x86-64-v2"};
 static const struct command_option protection_keys_option = {
     "--protection-keys", .help = "not needed: processes are always isolated"};
 const struct command_option accel_option = {
@@ -52,7 +51,7 @@ const struct command_option hosts_option = {
     "--hosts", "LIST",
     .help = "run one node on each of these hosts, as in a,b,root@c; `migrate` and the options "
             "below require it",
-    .fallback = "all nodes on this machine"};
+    .fallback = "a new cluster has all nodes here"};
 const struct command_option world_address_option = {
     "--world-address", "ADDRESS",
     .help = "a free IPv4 address on the hosts' network, as in 192.168.1.100/24 (required with "
@@ -141,17 +140,12 @@ static bool names_older_kernel(void)
 static enum outcome take_cpu_level(const char *level, struct create_options *options)
 {
     const char *kernel = getenv("EIDOLON_KERNEL");
-    if (level == NULL || strcmp(level, "x86-64-v2") == 0) {
-        return OUTCOME_OK;
-    }
-    if (strcmp(level, "x86-64-v3") != 0) {
-        return outcome_fail(OUTCOME_USAGE, "--cpu takes x86-64-v2 or x86-64-v3, not `%s`", level);
-    }
-    if (kernel != NULL && kernel[0] != 0 && !kernel_has_text(kernel, level)) {
+    TRY(accel_parse_cpu_level(level, &options->cpu_level));
+    if (options->cpu_level == BOOT_CPU_V3 && kernel != NULL && kernel[0] != 0 &&
+        !kernel_has_text(kernel, level)) {
         return outcome_fail(OUTCOME_USAGE, "the kernel that EIDOLON_KERNEL names is too old for "
                                            "--cpu x86-64-v3; unset that variable");
     }
-    options->cpu_level = BOOT_CPU_V3;
     return OUTCOME_OK;
 }
 

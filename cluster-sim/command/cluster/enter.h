@@ -5,7 +5,8 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* As cluster_enter. Also fails, with a report, if DIR does not allow `command`. */
+/* As cluster_enter, but names the nearest cluster if DIR does not exist. Also fails, with a report,
+ * if DIR does not allow `command`. */
 MUST_CHECK enum outcome enter_for_command(struct cluster *cluster, const char *directory,
                                           const struct command *command);
 

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/leader.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/cluster.h"
@@ -13,7 +14,7 @@
 #include "cluster-sim/command/state/node_identity.h"
 
 static const struct command_option service_option = {
-    "--service", "NAME", .help = "a service in the world (required unless NODE is given)"};
+    "--service", "NAME", .help = "a service in the world", .fallback = "the node's own log"};
 static const struct command_option follow_option = {"--follow", .letter = 'f',
                                                     .help = "keep printing new lines"};
 static const struct command_option tail_option = {
@@ -64,7 +65,9 @@ static enum outcome print_node(struct cluster *cluster, const struct arguments *
 {
     static struct log_cursor cursor;
     int error = 0;
-    TRY(cluster_parse_node(cluster, arguments_word(arguments, 1), &cursor.node));
+    const char *word = arguments_word(arguments, 1);
+    TRY(word != NULL ? cluster_parse_node(cluster, word, &cursor.node)
+                     : leader_find(cluster, "log", &cursor.node));
     /* On the node's own host its log is a file. */
     const struct node_ops *ops =
         node_identity_here() == cursor.node ? &node_ops_local : node_ops(cluster);
@@ -86,7 +89,7 @@ static enum outcome print_node(struct cluster *cluster, const struct arguments *
 static enum outcome run_log(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *service = arguments_option(arguments, &service_option);
-    if ((service == NULL) == (arguments_word(arguments, 1) == NULL)) {
+    if (service != NULL && arguments_word(arguments, 1) != NULL) {
         return outcome_fail(OUTCOME_USAGE, "give NODE or --service, and not both; usage: %s log %s",
                             command_name(), arguments_usage(arguments->command));
     }
@@ -103,7 +106,8 @@ const struct command cmd_log = {
     .name = "log",
     .form = "DIR [NODE] [OPTIONS]",
     .summary = "print the log of a node or of a service",
-    .details = "The world's own messages are in the log of the node that was the leader.",
+    .details = "The default NODE is the leader. The world's own messages are in the log of the "
+               "node that was the leader.",
     .options = {&service_option, &follow_option, &tail_option},
     .example = "log demo --service nginx",
     .looks = true,

@@ -1,5 +1,6 @@
 /* `eidolon node manage`: requests to a node's management port. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
@@ -34,6 +35,10 @@ static enum outcome judge_management(const struct cluster *cluster, unsigned nod
  * was an error. */
 static enum outcome command_manage(const struct cluster *cluster, unsigned node, const char *line)
 {
+    if (strlen(line) >= MANAGEMENT_LINE_BYTES_MAX) {
+        return outcome_fail(OUTCOME_FAILED, "LINE is too long: a node takes at most %d bytes",
+                            MANAGEMENT_LINE_BYTES_MAX - 1);
+    }
     TRY(node_ops(cluster)->prepare_request(cluster, node));
     enum status result = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
     fputs(call.text, stdout);

@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/scrub.h"
@@ -22,6 +23,7 @@ enum { LOOK_MS = 200, STALL_MS = 120000 };
 /* One node's pass over its disk. */
 struct pass {
     enum { PASS_FAILED, PASS_RUNNING, PASS_CLEAN } state;
+    bool is_finished;
     struct node_store before, last;
     uint64_t boot;
     uint64_t advanced_ms;
@@ -47,8 +49,9 @@ static const char *uncache(const struct cluster *cluster, unsigned number)
     return NULL;
 }
 
+/* `lines` gets the result of each node, as text. */
 static struct pass begin_pass(const struct cluster *cluster, unsigned number,
-                              const struct node_status *node)
+                              const struct node_status *node, FILE *lines)
 {
     static struct background_call call;
     const char *cached = node->store.has_store ? uncache(cluster, number) : NULL;
@@ -59,17 +62,18 @@ static struct pass begin_pass(const struct cluster *cluster, unsigned number,
     struct pass pass = {
         .state = PASS_FAILED, .before = node->store, .boot = node->boot, .advanced_ms = clock_ms()};
     if (!node->store.has_store) {
-        printf("node %u: not scrubbed: %s\n", number,
-               node->reason[0] != 0 ? node->reason : "that needs release 0.7; upgrade it first");
+        fprintf(lines, "node %u: not scrubbed: %s\n", number,
+                node->reason[0] != 0 ? node->reason : "that needs release 0.7; upgrade it first");
     } else if (node_request(&call, number, COMMAND_MANAGEMENT_DEADLINE_MS, "scrub") != STATUS_OK) {
-        printf("node %u: not scrubbed: %s\n", number, call.sentence);
+        fprintf(lines, "node %u: not scrubbed: %s\n", number, call.sentence);
     } else {
         pass.state = PASS_RUNNING;
     }
     return pass;
 }
 
-static void follow_pass(struct pass *pass, unsigned number, const struct node_status *node)
+static void follow_pass(struct pass *pass, unsigned number, const struct node_status *node,
+                        FILE *lines)
 {
     const struct node_store *now = &node->store;
     const bool is_gone = node->answered
@@ -80,19 +84,21 @@ static void follow_pass(struct pass *pass, unsigned number, const struct node_st
         pass->advanced_ms = clock_ms();
     }
     if (is_gone || clock_ms() > pass->advanced_ms + STALL_MS) {
-        printf("node %u: its scrub did not finish: %s\n", number,
-               node->reason[0] != 0 ? node->reason
-               : is_gone            ? "it has restarted"
-                                    : "it makes no progress");
+        fprintf(lines, "node %u: its scrub did not finish: %s\n", number,
+                node->reason[0] != 0 ? node->reason
+                : is_gone            ? "it has restarted"
+                                     : "it makes no progress");
         pass->state = PASS_FAILED;
     } else if (now->has_store && now->scrubbing == 0) {
-        printf("node %u: scrubbed; blocks repaired: %llu, lost: %llu\n", number,
-               (unsigned long long)(now->repaired - pass->before.repaired),
-               (unsigned long long)now->damaged);
+        fprintf(lines, "node %u: scrubbed; blocks repaired: %llu, lost: %llu\n", number,
+                (unsigned long long)(now->repaired - pass->before.repaired),
+                (unsigned long long)now->damaged);
         const char *in_memory = node->conditions[CONDITION_MEMORY_ERRORS].text;
         if (in_memory[0] != 0) {
-            puts(in_memory);
+            fprintf(lines, "%s\n", in_memory);
         }
+        pass->last = *now;
+        pass->is_finished = true;
         pass->state = now->damaged == 0 && in_memory[0] == 0 ? PASS_CLEAN : PASS_FAILED;
     }
 }
@@ -147,16 +153,32 @@ static void name_lost_files(const struct cluster *cluster)
     }
 }
 
-enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
+static void print_json(const struct pass *passes, node_set nodes)
+{
+    json_t *list = json_array();
+    FOR_EACH_NODE (node, nodes) {
+        const struct pass *pass = &passes[node];
+        json_t *row = json_append_object(list);
+        json_put(row, "id", json_unsigned(node, true));
+        json_put(row, "ok", json_boolean(pass->state == PASS_CLEAN));
+        json_put(row, "repaired_blocks",
+                 json_unsigned(pass->last.repaired - pass->before.repaired, pass->is_finished));
+        json_put(row, "damaged_blocks", json_unsigned(pass->last.damaged, pass->is_finished));
+    }
+    json_print_document(json_pack("{so}", "nodes", list));
+}
+
+enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes, bool is_json)
 {
     static struct cluster_status status;
     struct pass passes[COMMAND_NODES_MAX + 1] = {0};
+    FILE *lines = is_json ? stderr : stdout;
     status_collect(cluster, &status);
     if (!status_is_blocked(&status)) {
         TRY(status_await_world(cluster, &status, "scrub", 0));
     }
     FOR_EACH_NODE (node, nodes) {
-        passes[node] = begin_pass(cluster, node, &status.nodes[node]);
+        passes[node] = begin_pass(cluster, node, &status.nodes[node], lines);
     }
     struct progress_meter meter = progress_begin("scrubbing", 0);
     unsigned running, failed;
@@ -168,7 +190,7 @@ enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
         FOR_EACH_NODE (node, nodes) {
             struct pass *pass = &passes[node];
             if (pass->state == PASS_RUNNING) {
-                follow_pass(pass, node, &status.nodes[node]);
+                follow_pass(pass, node, &status.nodes[node], lines);
             }
             if (pass->state == PASS_RUNNING) {
                 running++;
@@ -180,6 +202,9 @@ enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
         (void)fflush(stdout);
         progress_add(&meter, 0);
     } while (running > 0);
+    if (is_json) {
+        print_json(passes, nodes);
+    }
     uint64_t lost = 0;
     FOR_EACH_NODE (node, nodes) {
         lost += status.nodes[node].store.damaged;
@@ -196,17 +221,17 @@ enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes)
 
 static enum outcome scrub_cluster(struct cluster *cluster, const struct arguments *arguments)
 {
-    (void)arguments;
-    return scrub_nodes(cluster, cluster->members);
+    return scrub_nodes(cluster, cluster->members, arguments_want_json(arguments));
 }
 
 const struct command cmd_scrub = {
     .name = "scrub",
-    .form = "DIR",
+    .form = "DIR [OPTIONS]",
     .summary = "verify all disks and RAM now, and repair damaged blocks",
     .details = "Each node reads all stored pages at full speed, and replaces a damaged block with "
                "a copy from another node. It also verifies the pages in its RAM. The world keeps "
                "running. Nodes also do this by themselves, slowly, every two weeks.",
+    .options = {&output_option},
     .example = "scrub demo",
     .refresh = REFRESH_HOSTS,
     .with = scrub_cluster,

@@ -5,6 +5,6 @@
 #include "cluster-sim/command/state/cluster.h"
 
 /* DEGRADED: a node did not finish, or could not repair a block. Every failure is reported. */
-MUST_CHECK enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes);
+MUST_CHECK enum outcome scrub_nodes(const struct cluster *cluster, node_set nodes, bool is_json);
 
 #endif

@@ -18,8 +18,8 @@
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 
-static const struct command_option format_option = {"-o", "table|json|prometheus",
-                                                    .help = "output format", .fallback = "table"};
+static const struct command_option format_option = {
+    "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};
 
 static struct cluster_status status;
 

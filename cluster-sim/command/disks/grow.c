@@ -68,6 +68,7 @@ bool grow_is_done(const struct cluster *cluster, unsigned node)
         boot.world_memory_bytes >> 20 == cluster->world_memory_mib &&
         boot_config_program_mib(&boot) == cluster->program_mib &&
         boot_config_cores(&boot) == cluster_cores(cluster) &&
+        boot.cpu_level == cluster->cpu_level &&
         stat(node_path(path, node, "disk.img"), &about) == 0 &&
         about.st_size >> 20 >= cluster->disk_mib;
     explicit_bzero(&boot, sizeof boot);

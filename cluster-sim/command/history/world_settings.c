@@ -11,7 +11,7 @@
 #include "cluster-sim/command/nodes/status/status.h"
 
 /* Older code would take the request for input to a prompt, so the node is asked first. */
-static enum outcome require_new_code(const struct cluster *cluster, const char *what)
+enum outcome world_settings_require(const struct cluster *cluster, const char *what)
 {
     static struct cluster_status status;
     enum outcome outcome = status_await_world(cluster, &status, what, 0);
@@ -25,10 +25,11 @@ static enum outcome require_new_code(const struct cluster *cluster, const char *
                         what, command_name(), cluster->shown);
 }
 
-static enum outcome ask(const struct cluster *cluster, const char *what, const char *request)
+enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
+                                const char *request)
 {
     char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
-    TRY(require_new_code(cluster, what));
+    TRY(world_settings_require(cluster, what));
     TRY(system_request(cluster, what, request, line, refusal));
     if (strchr(refusal, ';') != NULL) { /* it says what to do */
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s", what, refusal);
@@ -44,7 +45,8 @@ static enum outcome command_world_isolation(struct cluster *cluster,
                                             const struct arguments *arguments)
 {
     const bool on = strcmp(arguments_word(arguments, 1), "on") == 0;
-    TRY(ask(cluster, "world isolation", on ? "set isolation-on\n" : "set isolation-off\n"));
+    TRY(world_settings_ask(cluster, "world isolation",
+                           on ? "set isolation-on\n" : "set isolation-off\n"));
     printf(on ? "process isolation is on\n"
               : "process isolation is off: every program can read and change all memory of "
                 "the world\n");
@@ -78,7 +80,7 @@ static enum outcome command_world_acknowledge(struct cluster *cluster,
 {
     (void)arguments;
     TRY(refuse_during_upgrade(cluster));
-    TRY(ask(cluster, "world acknowledge", "set acknowledged\n"));
+    TRY(world_settings_ask(cluster, "world acknowledge", "set acknowledged\n"));
     printf("the world no longer counts as damaged\n");
     return OUTCOME_OK;
 }
@@ -92,7 +94,7 @@ enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t
         return outcome; /* older code reports no loss, and would refuse the request */
     }
     (void)snprintf(request, sizeof request, "set restored-%llu\n", (unsigned long long)number);
-    return ask(cluster, "object restore", request);
+    return world_settings_ask(cluster, "object restore", request);
 }
 
 const struct command cmd_world_isolation = {

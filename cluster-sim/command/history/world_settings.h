@@ -4,6 +4,12 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
+/* Waits for the world. FAILED: its code is too old for any request `set`. */
+MUST_CHECK enum outcome world_settings_require(const struct cluster *cluster, const char *what);
+/* The same, then sends such a `request`, with its newline. */
+MUST_CHECK enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
+                                           const char *request);
+
 /* The objects of this restore point are back, so `status` no longer reports their loss. */
 MUST_CHECK enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t number);
 

@@ -38,9 +38,8 @@ static enum outcome set_target(const struct cluster *cluster, struct boot_medium
 {
     struct stat about;
     if (medium->shown[0] == '\0' || !cluster_resolve(cluster, medium->shown, target)) {
-        return outcome_fail(OUTCOME_USAGE, medium->is_netboot
-                                               ? "--netboot needs the name of a directory"
-                                               : "--iso needs the name of a file");
+        return outcome_fail(OUTCOME_USAGE, "the name after %s is empty or too long",
+                            medium->is_netboot ? "--netboot" : "--iso");
     }
     for (size_t end = strlen(target); medium->is_netboot && end > 1 && target[end - 1] == '/';) {
         target[--end] = '\0';

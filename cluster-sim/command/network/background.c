@@ -258,6 +258,19 @@ static void wait_for_use(struct background *background, struct poll_set *set, ui
     poll_set_wake_at(set, now_ms, background->used_ms + COMMAND_MONITOR_IDLE_MS);
 }
 
+/* No command reaches the process of a deleted directory, and its ports would stay open. Nodes on
+ * hosts do not need it, unlike local ones. */
+static void end_with_directory(struct background *background, struct poll_set *set, uint64_t now_ms)
+{
+    static uint64_t due_ms;
+    if (now_ms >= due_ms) {
+        struct stat directory;
+        background->quit |= stat(".", &directory) == 0 && directory.st_nlink == 0;
+        due_ms = now_ms + COMMAND_DIRECTORY_CHECK_MS;
+    }
+    poll_set_wake_at(set, now_ms, background->quit ? now_ms : due_ms);
+}
+
 /* A round of a cluster on hosts. */
 static void serve_hosts_round(struct background *background, struct poll_set *set)
 {
@@ -269,6 +282,7 @@ static void serve_hosts_round(struct background *background, struct poll_set *se
     background_server_fill(background, set);
     way_in_fill(&background->way_in, set, now_ms);
     background_hosts_fill(&background->hosts, set, now_ms);
+    end_with_directory(background, set, now_ms);
     if (background->hosts.monitor) {
         wait_for_use(background, set, now_ms);
     }

@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
@@ -94,13 +95,19 @@ static enum outcome set_server(struct cluster *cluster, const char *text)
 }
 
 /* `text` NULL: only print it. */
-static enum outcome command_ntp(struct cluster *cluster, const char *text)
+static enum outcome command_ntp(struct cluster *cluster, const char *text, bool json)
 {
     struct agent_settings settings;
     char shown[TIME_SERVER_TEXT_BYTES];
     TRY(text != NULL ? set_server(cluster, text) : OUTCOME_OK);
     TRY(node_settings_read(cluster, cluster_first_node(cluster), &settings));
-    puts(describe(settings.time_server, shown));
+    const char *server = describe(settings.time_server, shown);
+    if (json) {
+        json_print_document(
+            json_pack("{so}", "time_server", json_text(server, settings.time_server.port != 0)));
+    } else {
+        puts(server);
+    }
     return OUTCOME_OK;
 }
 
@@ -118,7 +125,7 @@ static enum outcome ask_server_again(const struct cluster *cluster)
 }
 
 /* Step the world's wall clock to the nodes' time, and print that. */
-static enum outcome command_ntp_step(const struct cluster *cluster)
+static enum outcome command_ntp_step(const struct cluster *cluster, bool json)
 {
     static struct cluster_status status;
     static struct background_call call;
@@ -137,7 +144,11 @@ static enum outcome command_ntp_step(const struct cluster *cluster)
                             "ntp --step failed: %s; look at: %s status %s", call.sentence,
                             command_name(), cluster->shown);
     }
-    printf("the world's clock shows %s\n", timestamp_text(time_ms / 1000, when));
+    if (json) {
+        json_print_document(json_pack("{so}", "time", json_time(time_ms, true)));
+    } else {
+        printf("the world's clock shows %s\n", timestamp_text(time_ms / 1000, when));
+    }
     return OUTCOME_OK;
 }
 
@@ -145,10 +156,10 @@ static enum outcome run_ntp(struct cluster *cluster, const struct arguments *arg
 {
     const char *server = arguments_word(arguments, 1);
     if (!arguments_has(arguments, &step_option)) {
-        return command_ntp(cluster, server);
+        return command_ntp(cluster, server, arguments_want_json(arguments));
     }
     return server == NULL
-               ? command_ntp_step(cluster)
+               ? command_ntp_step(cluster, arguments_want_json(arguments))
                : outcome_fail(OUTCOME_USAGE, "--step takes no address: set the time server first, "
                                              "and see in `status` that it answers");
 }
@@ -158,7 +169,7 @@ const struct command cmd_ntp = {
     .form = "DIR [ADDRESS|none] [OPTIONS]",
     .summary = "show or set the nodes' time server",
     .details = "ADDRESS is IPV4[:PORT]. Nodes on Linux hosts use their hosts' clocks instead.",
-    .options = {&step_option},
+    .options = {&step_option, &output_option},
     .example = "ntp demo 192.168.1.1",
     .refresh = REFRESH_HOSTS,
     .with = run_ntp,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/operation.h"
@@ -94,18 +95,25 @@ static enum outcome run_vlan(struct cluster *cluster, const struct arguments *ar
 {
     const char *text = arguments_word(arguments, 1);
     TRY(text != NULL ? set_vlan(cluster, text) : OUTCOME_OK);
-    puts(hosts_vlan_text(&cluster->hosts, setting));
+    const char *shown = hosts_vlan_text(&cluster->hosts, setting);
+    if (arguments_want_json(arguments)) {
+        json_print_document(
+            json_pack("{so}", "vlan", json_text(shown, cluster->hosts.vlan.id != 0)));
+    } else {
+        puts(shown);
+    }
     return OUTCOME_OK;
 }
 
 const struct command cmd_vlan = {
     .name = "vlan",
-    .form = "DIR [SETTING|none]",
+    .form = "DIR [SETTING|none] [OPTIONS]",
     .summary = "show or set the world's second address, on a VLAN",
     .details =
         "For a cluster on hosts. SETTING is ID:ADDRESS/PREFIX. Programs see the VLAN as eth1; ssh "
         "and the desktop are not reachable from it. A change restarts one node at a time, while "
         "the world runs, and ends the connections on the VLAN. If it is interrupted, run it again.",
+    .options = {&output_option},
     .example = "vlan demo 20:192.168.20.5/24",
     .refresh = REFRESH_ALWAYS,
     .with = run_vlan,

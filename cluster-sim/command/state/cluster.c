@@ -326,12 +326,23 @@ void cluster_unlock(struct cluster *cluster)
     }
 }
 
+unsigned cluster_find_host(const struct cluster *cluster, const char *host)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        const char *name = cluster->hosts.names[node - 1];
+        if (name[0] != 0 && strcasecmp(hosts_address_of(name), hosts_address_of(host)) == 0) {
+            return node;
+        }
+    }
+    return 0;
+}
+
 enum outcome cluster_parse_node(const struct cluster *cluster, const char *text, unsigned *node)
 {
     char list[NODE_LIST_BYTES];
     uint64_t number;
-    if (!parse_number(text, 0, UINT32_MAX, &number)) {
-        return outcome_fail(OUTCOME_USAGE, "`%s` is not a node number; nodes of %s are %s", text, cluster->shown, node_list(list, cluster->members));
+    if (!parse_number(text, 0, UINT32_MAX, &number) && (number = cluster_find_host(cluster, text)) == 0) {
+        return outcome_fail(OUTCOME_USAGE, "`%s` is not a node's number, its host, or `leader`; nodes of %s are %s", text, cluster->shown, node_list(list, cluster->members));
     }
     if (!cluster_has(cluster, (unsigned)number)) {
         return outcome_fail(OUTCOME_NOT_FOUND, "there is no node %s in %s: its nodes are %s", text, cluster->shown, node_list(list, cluster->members));

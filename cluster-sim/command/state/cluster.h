@@ -158,7 +158,10 @@ MUST_CHECK int cluster_write(const struct cluster *cluster, const char *path);
 MUST_CHECK enum outcome cluster_lock(struct cluster *cluster);
 void cluster_unlock(struct cluster *cluster);
 
-/* A node number in `text`. USAGE: not a number. NOT_FOUND: the cluster has no such node; said. */
+/* The node on `host`, which may be USER@HOST. 0: there is none. */
+unsigned cluster_find_host(const struct cluster *cluster, const char *host);
+
+/* A node's number or host in `text`. USAGE: it is neither. NOT_FOUND: the cluster has no such node; said. */
 MUST_CHECK enum outcome cluster_parse_node(const struct cluster *cluster, const char *text, unsigned *node);
 
 /* `nodes` for a message: "1 to 3" or "2, 4, 5". Returns `text`. */

@@ -121,6 +121,7 @@ static void put_sizes(struct boot_config *config, const struct cluster *cluster)
 {
     config->world_memory_bytes = (uint64_t)cluster->world_memory_mib << 20;
     boot_config_set_cores(config, cluster_cores(cluster));
+    config->cpu_level = (uint8_t)cluster->cpu_level;
     for (unsigned at = 0; at < sizeof config->program_mib; at++) {
         config->program_mib[at] = (uint8_t)(cluster->program_mib >> 8 * at);
     }
@@ -149,7 +150,6 @@ int disk_write_boot_configuration(const struct cluster *cluster, const struct cl
         .election_timeout_ms = secrets->election_timeout_ms,
         .timers_fixed = secrets->timers_fixed,
         .world_program = (uint8_t)cluster->world_program,
-        .cpu_level = (uint8_t)cluster->cpu_level,
     };
     put_sizes(&config, cluster);
     time_server_put(&config, &secrets->time_server);

@@ -43,7 +43,7 @@ static const struct {
     [PROGRAM_MIB] = {"program_mib", "resize", "--world-memory "},
     [DISK_MIB] = {"disk_mib", "resize", "--disk "},
     [CORES] = {"cores", "resize", "--cores "},
-    [CPU_LEVEL] = {"cpu_v3", NULL, NULL},
+    [CPU_LEVEL] = {"cpu_v3", "resize", NULL},
     [WORLD_PROGRAM] = {"world_program", "world renew", NULL},
     [NODE_MACS] = {"node_macs_only", NULL, NULL},
     [ADDRESS] = {"world_address", "network set", "--world-address "},
@@ -189,12 +189,14 @@ enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
     const struct values edited = values_of(cluster);
     struct agent_operation record;
     operation_file_add_older(cluster, operation_file_read(&record) != 0, &record);
-    const bool resizes = strcmp(verb, "resize") == 0 || record.unfinished[OPERATION_SIZES][0] != 0;
+    const bool is_resizing = record.unfinished[OPERATION_SIZES][0] != 0;
+    const bool resizes = strcmp(verb, "resize") == 0 || is_resizing;
     bool is_accepted[KEYS] = {
         [WORLD_MIB] = resizes,
         [PROGRAM_MIB] = resizes,
         [DISK_MIB] = resizes,
         [CORES] = resizes,
+        [CPU_LEVEL] = is_resizing, /* only the option checks the machines */
         [ADDRESS] = network != NULL && network->world_address != NULL,
         [GATEWAY] = network != NULL && network->gateway != NULL,
         [RESOLVER] = network != NULL && network->resolver != NULL,

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 enum {
     LOW_SHARE = 10,
@@ -31,7 +32,9 @@ struct host_space host_space_measure(unsigned node)
         return space;
     }
     space.size_bytes = (uint64_t)system.f_blocks * system.f_frsize;
-    space.free_bytes = file_free_bytes(path);
+    /* On a host QEMU is not root, and cannot use the blocks that are reserved for root. */
+    space.free_bytes =
+        node_identity_here() != 0 ? system.f_bavail * system.f_frsize : file_free_bytes(path);
     for (unsigned other = 1; other <= COMMAND_NODES_MAX; other++) {
         if (stat_image(other, path, &image) && image.st_dev == own.st_dev &&
             image.st_size > image.st_blocks * S_BLKSIZE) {

@@ -33,9 +33,10 @@ const char *operation_sizes_options(const struct cluster *cluster, char text[OPE
         has_size ? snprintf(text, OPERATION_SIZES_BYTES, " --size %u", cluster->world_memory_mib)
                  : 0;
     (void)snprintf(text + used, OPERATION_SIZES_BYTES - (size_t)used,
-                   " --world-memory %u --memory %u --disk %u --cores %u",
+                   " --world-memory %u --memory %u --disk %u --cores %u%s",
                    has_size ? cluster->program_mib : cluster->world_memory_mib, cluster->memory_mib,
-                   cluster->disk_mib, cluster_cores(cluster));
+                   cluster->disk_mib, cluster_cores(cluster),
+                   cluster->cpu_level == BOOT_CPU_V3 ? " --cpu x86-64-v3" : "");
     return text;
 }
 

@@ -80,6 +80,23 @@ static int compare(const void *one, const void *other)
     return strcmp(one, other);
 }
 
+/* Closes `links`. Returns their number, which may be more than `registry` holds. */
+static unsigned read_links(DIR *links, struct registry *registry)
+{
+    unsigned count = 0;
+    for (const struct dirent *entry; (entry = readdir(links)) != NULL;) {
+        char target[PATH_MAX] = "";
+        if (readlinkat(dirfd(links), entry->d_name, target, sizeof target - 1) > 0 &&
+            target[0] == '/' && count++ < REGISTRY_CLUSTERS_MAX) {
+            text_copy(registry->directories[count - 1], PATH_MAX, target);
+        }
+    }
+    closedir(links);
+    registry->count = count < REGISTRY_CLUSTERS_MAX ? count : REGISTRY_CLUSTERS_MAX;
+    qsort(registry->directories, registry->count, PATH_MAX, compare);
+    return count;
+}
+
 enum outcome registry_read(struct registry *registry)
 {
     DIR *links = fdopendir(user_state_open(LINKS, true));
@@ -90,25 +107,23 @@ enum outcome registry_read(struct registry *registry)
                             "each cluster with: %s status DIR",
                             command_name());
     }
-    unsigned count = 0;
-    for (const struct dirent *entry; (entry = readdir(links)) != NULL;) {
-        char target[PATH_MAX] = "";
-        if (readlinkat(dirfd(links), entry->d_name, target, sizeof target - 1) > 0 &&
-            target[0] == '/' && count++ < REGISTRY_CLUSTERS_MAX) {
-            text_copy(registry->directories[count - 1], PATH_MAX, target);
-        }
-    }
-    closedir(links);
-    if (count > REGISTRY_CLUSTERS_MAX) {
+    if (read_links(links, registry) > REGISTRY_CLUSTERS_MAX) {
         return outcome_fail(OUTCOME_FAILED,
                             "the list has more than %d clusters; remove those that are gone: find "
                             "\"${XDG_STATE_HOME:-$HOME/.local/state}\"/eidolon/" LINKS
                             " -xtype l -delete",
                             REGISTRY_CLUSTERS_MAX);
     }
-    registry->count = count;
-    qsort(registry->directories, count, PATH_MAX, compare);
     return OUTCOME_OK;
+}
+
+void registry_peek(struct registry *registry)
+{
+    DIR *links = fdopendir(user_state_open(LINKS, false));
+    registry->count = 0;
+    if (links != NULL) {
+        (void)read_links(links, registry);
+    }
 }
 
 bool registry_is_gone(const char *directory)

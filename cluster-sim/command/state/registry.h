@@ -24,6 +24,9 @@ void registry_remove(const char *directory);
 /* Touches none of the directories. FAILED, reported: the list cannot be kept, or is too long. */
 MUST_CHECK enum outcome registry_read(struct registry *registry);
 
+/* The same for hints: it creates and reports nothing, and leaves out what it cannot read. */
+void registry_peek(struct registry *registry);
+
 /* Is it certain that no cluster has this path any more? */
 MUST_CHECK bool registry_is_gone(const char *directory);
 

@@ -41,6 +41,8 @@ const char *ssh_keys_host_name(const struct cluster *cluster, char name[SSH_HOST
  * caller wipes *owner. */
 MUST_CHECK int ssh_keys_read_owner(struct identity *owner);
 
+enum { SSH_KEY_FILE_BYTES_MAX = 4096 }; /* beyond it, the next two return EFBIG */
+
 /* The same for any file. */
 MUST_CHECK int ssh_keys_read_private(const char *path, struct identity *out);
 

@@ -10,7 +10,7 @@
 #define BEGIN "-----BEGIN OPENSSH PRIVATE KEY-----\n"
 #define END "-----END OPENSSH PRIVATE KEY-----"
 
-enum { FILE_BYTES_MAX = 4096 };
+enum { FILE_BYTES_MAX = SSH_KEY_FILE_BYTES_MAX };
 
 /* What is left of a key file (PROTOCOL.key of OpenSSH); `wrong` once something did not fit. */
 struct reader {

@@ -53,11 +53,14 @@ static int take_options(int count, char **arguments, struct options *options)
 static int take_timeout(const char *text, int *timeout_ms)
 {
     char *end;
-    const unsigned long seconds = strtoul(text, &end, 10);
-    if (!isdigit((unsigned char)text[0]) || *end != '\0' || seconds > TIMEOUT_SECONDS_MAX)
-        return command_fail(COMMAND_USAGE, "--timeout takes 0 to %d, not `%s`", TIMEOUT_SECONDS_MAX,
-                            text);
-    *timeout_ms = seconds == 0 ? EIDOLON_NO_TIMEOUT : (int)seconds * 1000;
+    const unsigned long count = strtoul(text, &end, 10);
+    const unsigned unit_s = *end == 'h' ? 3600 : *end == 'm' ? 60 : 1;
+    end += unit_s > 1 || *end == 's';
+    if (!isdigit((unsigned char)text[0]) || *end != '\0' || count > TIMEOUT_SECONDS_MAX / unit_s)
+        return command_fail(COMMAND_USAGE,
+                            "--timeout takes 0 to %d seconds, as in 90, 90s, 2m or 1h, not `%s`",
+                            TIMEOUT_SECONDS_MAX, text);
+    *timeout_ms = count == 0 ? EIDOLON_NO_TIMEOUT : (int)(count * unit_s) * 1000;
     return 0;
 }
 
@@ -73,6 +76,8 @@ static int take_params(const char *text, json_t **params)
     }
     json_error_t reason;
     *params = value_parse(text, &reason);
+    if (*params == NULL && json_error_code(&reason) == json_error_stack_overflow)
+        return command_fail(COMMAND_USAGE, "--params exceeds %u levels of nesting", NESTING_MAX);
     if (*params == NULL)
         return command_fail(COMMAND_USAGE, "--params is not JSON: %s", reason.text);
     if (strchr("[{", text[strspn(text, " \t\r\n")]) == NULL)
@@ -86,6 +91,9 @@ static int take_values(int count, char **words, json_t **params)
     for (int at = 0; at < count; at++) {
         json_error_t reason;
         json_t *value = value_parse(words[at], &reason);
+        if (value == NULL && json_error_code(&reason) == json_error_stack_overflow)
+            return command_fail(COMMAND_USAGE, "value %d exceeds %u levels of nesting", at + 1,
+                                NESTING_MAX);
         if (json_array_append_new(*params, value != NULL ? value : json_string(words[at])) != 0)
             return command_fail(COMMAND_USAGE,
                                 "value %d is not UTF-8; send bytes as {\"$bytes\": \"BASE64\"}",

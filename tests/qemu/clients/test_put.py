@@ -37,7 +37,7 @@ def peak_at(process, fifo):
 
 class OneWorld(lab.TestCase):
     def setUp(self):
-        self.world = self.cluster(1, system="small")
+        self.world = self.cluster(1, system="small", size="4G")
 
 
 @slow

@@ -1,13 +1,17 @@
 # PREFIX WORD...: what bash offers for the last of these words behind `eidolon`, sorted, one a line.
 exec 2>&1 # a complaint is no completion
 source "$1/share/bash-completion/completions/eidolon"
+PATH=$1/bin:$PATH
 shift
-compopt() { # is for a completion under way; files are offered without a slash then
-    slash=/
+compopt() { # Readline adds these names to a completion that is under way.
+    case $2 in
+        plusdirs) compgen -d -S / -- "${COMP_WORDS[-1]}" ;;
+        default) compgen -f -- "${COMP_WORDS[-1]}" ;;
+    esac
 }
 COMP_WORDS=(eidolon "$@")
 COMP_CWORD=$#
-_eidolon
-for word in "${COMPREPLY[@]}"; do
-    echo "$word${slash:-}"
-done | sort
+{
+    _eidolon
+    printf '%s\n' "${COMPREPLY[@]}"
+} | sort

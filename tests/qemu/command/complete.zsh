@@ -2,15 +2,13 @@
 # Zsh completes at a prompt only; the functions that its completion gives stand here in short.
 exec 2>&1 # a complaint is no completion
 file=$(print -r -- $1/share/zsh/*/_eidolon) # Debian has its own folder for packages
+PATH=$1/bin:$PATH
 shift
 words=(eidolon "$@")
 CURRENT=$#words
 
 offer() {
     print -rl -- ${(M)@:#${(b)words[CURRENT]}*}
-}
-compadd() {
-    [[ $1 == -a ]] && offer ${(P)2} || offer ${@:#--}
 }
 _describe() {
     local -a pairs=("${(@P)2}")

@@ -234,7 +234,9 @@ class TestCreate(lab.TestCase):
         command = os.path.join(folder, "eidolon")
         os.symlink(lab.EIDOLON, command)
         missing = os.path.join(folder, "c")
-        result = subprocess.run([command, "status", missing], capture_output=True, text=True)
+        # The user's own list may have a cluster of that name, which would be suggested.
+        result = subprocess.run([command, "status", missing], capture_output=True, text=True,
+                                env={**os.environ, "XDG_STATE_HOME": folder})
         self.assertExit(result, NOT_FOUND, "no cluster")
         self.assertEqual(shlex.split(result.stderr.split("with: ")[1]), [command, "create", missing])
 

@@ -28,6 +28,7 @@ import test_help
 import test_links
 import test_metal_check
 import test_object_transfer
+import test_open_ports_command
 import test_python_loss
 import test_readme
 import test_screen_access
@@ -490,6 +491,7 @@ class Coverage(unittest.TestCase):
                                  test_fleet_migrate.Migration,
                                  test_fleet_keys.Local, test_fleet_keys.Hosts,
                                  test_links.Calls, test_metal_check.Check,
+                                 test_open_ports_command.List,
                                  test_screen_access.Access, test_python_loss.PythonLoss)
                    for test in vars(tests).values() for command in getattr(test, "commands", ())}
         self.assertEqual(set(test_help.forms()), covered)

@@ -15,8 +15,9 @@ ITEM = re.compile(r"^  (\S.*?)(?:  +|\n +)(.*(?:\n   .*)*)", re.M)
 
 @functools.cache
 def forms():
-    """The form of each command, by its name: the string that the parser reads."""
-    found = re.findall(r"^usage: eidolon ([a-z-]+(?: [a-z-]+)?)(.*(?:\n .*)*)",
+    """The form of each command, by its name: the string that the parser reads. Subcommands of
+    `compose` are left out."""
+    found = re.findall(r"^usage: eidolon (?!compose DIR [a-z])([a-z-]+(?: [a-z-]+)?)(.*(?:\n .*)*)",
                        eidolon("help", "--all").stdout, re.M)
     assert len(found) > 40, found
     return {name: " ".join(form.split()) for name, form in found}
@@ -101,11 +102,15 @@ class Help(lab.TestCase):
                     self.assertExit(eidolon(*words, "--help", folder=empty), OK)
 
     def test_manual_page_has_every_option_and_example_under_its_command(self):
-        page = subprocess.check_output([os.path.join(ROOT, "packaging", "from_help"), "man", "1"],
+        page = subprocess.check_output([os.path.join(ROOT, "packaging", "from_help"), "1"],
                                        input=eidolon("help", "--all").stdout, text=True)
         for escape, sign in (r"\-", "-"), (r"\(aq", "'"), (r"\(ga", "`"):
             page = page.replace(escape, sign)
         sections = dict(section.split("\n", 1) for section in page.split("\n.SS ")[1:])
+        for name, _ in ITEM.findall(block("compose", "subcommands")):
+            section = sections.pop(f"compose DIR {name}")
+            for option, text in described_options(f"compose {name}").items():
+                self.assertIn(f" {option}\n{text}\n", section)
         self.assertEqual(list(sections), list(forms()))
         for name, section in sections.items():
             for option in accepted_options(name):

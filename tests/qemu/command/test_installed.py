@@ -105,6 +105,31 @@ class TestPackage(lab.TestCase):
         exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
         self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])
 
+    def test_node_runs_on_our_qemu_although_the_distributions_is_beside_the_command(self):
+        beside = os.path.join(self.prefix, "bin", "qemu-system-x86_64")
+        os.symlink(shutil.which("qemu-system-x86_64"), beside)
+        self.addCleanup(os.unlink, beside)
+        command = os.path.join(self.prefix, "bin", "eidolon")
+        cluster = os.path.join(self.folder(), "cluster")
+        run(command, "create", cluster, "--nodes", "1")
+        self.addCleanup(run, command, "destroy", cluster, "--yes")
+        run(command, "start", cluster)
+        self.assertEqual(os.path.join(self.prefix, "lib", "eidolon", "qemu-system-x86_64"),
+                         os.readlink(f"/proc/{lab.Cluster(cluster).node(1)['pid']}/exe"))
+
+    def test_commands_of_the_manual_name_the_installed_examples(self):
+        text = "".join(page.read_text()
+                       for page in pathlib.Path(self.prefix, "share/doc/eidolon").glob("*.md"))
+        paths = re.findall(r" (\S*/examples\b\S*)", "\n".join(re.findall(r"(?m)^\$ .*", text)))
+        self.assertIn("/usr/share/doc/eidolon/examples/booking", paths)
+        self.assertEqual([], [path for path in paths if not os.path.exists(self.place + path)])
+
+    def test_installed_tank_example_names_its_packages_if_it_cannot_compile(self):
+        result = lab.eidolon(self.folder(),
+                             program=f"{self.prefix}/share/doc/eidolon/examples/tank/compile")
+        if result.returncode != lab.OK:
+            self.assertExit(result, 1, "apt install")
+
     def test_demo_finds_its_files_and_uses_this_command(self):
         """Without QEMU it ends at once; the whole of it takes too long for a test."""
         result = subprocess.run([os.path.join(self.prefix, "bin", "eidolon"), "demo"],
@@ -129,13 +154,13 @@ class TestPackage(lab.TestCase):
                    *words, folder=self.place).split()
 
     def test_shells_complete_commands_options_folders_and_nodes(self):
-        for number in "123":
-            os.makedirs(os.path.join(self.place, "cluster", f"node{number}"))
+        self.assertExit(lab.eidolon("create", "cluster", folder=self.place,
+                                    environment=lab.UNBORN), lab.OK)
         text = run(os.path.join(self.prefix, "bin", "eidolon"), "help", "--all")
         forms = text.split("usage: eidolon ")[1:]
         for shell in ("bash", "zsh"):
             for words, offered in (
-                ([""], sorted({form.split()[0] for form in forms})),
+                ([""], sorted({"help", *(form.split()[0] for form in forms)})),
                 (["sta"], ["start", "status"]),
                 (["forward", "r"], ["remove"]),
                 (["world", ""], ["acknowledge", "isolation", "reboot", "renew", "reset"]),
@@ -145,7 +170,9 @@ class TestPackage(lab.TestCase):
                 (["status", "cl"], ["cluster/"]),
                 (["status", "-o", ""], ["json", "prometheus", "table"]),
                 (["create", "x", "--nodes"], ["--nodes"]),
-                (["node", "kill", "cluster", ""], ["1", "2", "3"]),
+                (["node", "kill", "cluster", ""], ["1", "2", "3", "leader"]),
+                (["compose", "cluster", "up", "--force"], ["--force-recreate"]),
+                (["node", "install", "cl"], ["cluster"]),
                 (["attach", "--session", "a", "cl"], ["cluster/"]),
                 (["fly", "x", ""], []),
             ):

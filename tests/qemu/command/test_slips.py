@@ -73,6 +73,7 @@ class Put(lab.TestCase):
             (shown, code), data = data_after(lambda: type_at_terminal(
                 ["put", cluster.directory, *paths], [(QUESTION, answer)]))
             self.assertEqual((code, data), expected, shown)
+        self.assertEqual(type_at_terminal(["put", cluster.directory, *paths, "--yes"], [])[1], OK)
         result, data = data_after(lambda: cluster.try_command("put", *paths))
         self.assertExit(result, OK, f"--to {place}/srv/")
         self.assertEqual(data, "workstation")

@@ -32,7 +32,7 @@ COMMANDS = {
     "object grant": "/none", "object revoke": "0" * 16, "object link": "/new -",
     "object unlink": "/none", "vlan": "20:192.168.20.5/24",
     "network set": "--mtu 1400", "history retention": "--keep 3d", "compose": "ps",
-    "node ready": "--wait 1000", "migrate": "--delete-old",
+    "network ports": "80", "node ready": "--wait 1000", "migrate": "--delete-old",
     "forward remove": "80", "move": "1", "resize": "--memory 512", "world isolation": "on",
     "world renew": "--yes", "node start": "1", "node lose-disk": "1", "node manage": "1 status",
     "node add": "--spare", "node remove": "1", "node replace": "1", "node set": "1 --lead avoid",

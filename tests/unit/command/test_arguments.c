@@ -125,6 +125,24 @@ static void test_arguments_values_are_what_the_form_calls_them(void **state)
     }
 }
 
+static void test_arguments_units_become_plain_numbers(void **state)
+{
+    (void)state;
+    static const struct command_option memory = {"--memory", .value = "MIB"},
+                                       beat = {"--beat", .value = "MS"};
+    const struct command *form = FORM("[OPTIONS]", &timeout, &memory, &beat);
+    assert_int_equal(take(form, "--timeout 1h2m3s --memory=2G --beat 1s5ms"), OUTCOME_OK);
+    assert_string_equal(arguments_option(&taken, &timeout), "3723");
+    assert_int_equal(arguments_number(&taken, &memory, 0), 2048);
+    assert_int_equal(arguments_number(&taken, &beat, 0), 1005);
+    static const char *const refused[] = {
+        "--timeout 5ms", "--timeout 25h", "--timeout 1G", "--timeout 1m5",
+        "--timeout m",   "--timeout=",    "--memory 1s",  "--beat 999999999d"};
+    for (unsigned at = 0; at < sizeof refused / sizeof refused[0]; at++) {
+        assert_int_equal(take(form, refused[at]), OUTCOME_USAGE);
+    }
+}
+
 static void test_arguments_behind_two_dashes_a_command_is_left_as_it_is(void **state)
 {
     (void)state;
@@ -179,6 +197,7 @@ int main(void)
         cmocka_unit_test(test_arguments_option_without_brackets_must_be_given),
         cmocka_unit_test(test_arguments_of_two_alternatives_one_is_given),
         cmocka_unit_test(test_arguments_values_are_what_the_form_calls_them),
+        cmocka_unit_test(test_arguments_units_become_plain_numbers),
         cmocka_unit_test(test_arguments_behind_two_dashes_a_command_is_left_as_it_is),
         cmocka_unit_test(test_arguments_of_a_program_are_left_as_they_are),
         cmocka_unit_test(test_arguments_dashes_end_the_options),

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 #include <lwip/inet_chksum.h>
+#include <lwip/netif.h>
 #include <lwip/priv/tcp_priv.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,8 @@ static struct connection connection;
 static int client;
 static uint32_t sent_end;       /* the sequence number after the last segment to the world */
 static uint32_t world_sequence; /* of its next byte */
+static uint32_t wire_first;     /* the sequence number of wire[0] */
+static char wire[16];           /* the first bytes as they were last sent; `$` for a FIN */
 
 bool peer_is_gone(int connected)
 {
@@ -36,7 +39,15 @@ static void note_frame(void *context, const uint8_t *frame, size_t bytes)
 {
     (void)context;
     const struct tcp_hdr *head = (const struct tcp_hdr *)(frame + TCP_AT);
-    sent_end = lwip_ntohl(head->seqno) + (uint32_t)(bytes - TCP_AT - TCPH_HDRLEN_BYTES(head));
+    const size_t data_bytes = bytes - TCP_AT - TCPH_HDRLEN_BYTES(head);
+    const uint32_t at = lwip_ntohl(head->seqno) - wire_first;
+    sent_end = lwip_ntohl(head->seqno) + (uint32_t)data_bytes;
+    if (at + data_bytes + 1 < sizeof wire) {
+        memcpy(wire + at, frame + bytes - data_bytes, data_bytes);
+        if ((TCPH_FLAGS(head) & TCP_FIN) != 0) {
+            wire[at + data_bytes] = '$';
+        }
+    }
 }
 
 /* The world sends `text`, acknowledges all before `sequence`, and offers a wide window. */
@@ -166,6 +177,86 @@ static void test_connection_one_byte_is_repeated_to_each_new_leader(void **state
     reset();
 }
 
+static void client_says(const char *text)
+{
+    assert_int_equal(send(client, text, strlen(text), MSG_NOSIGNAL), strlen(text));
+    serve();
+}
+
+/* As a world's full transmit ring does. */
+static err_t refuse_packet(struct netif *netif, struct pbuf *packet, const ip4_addr_t *address)
+{
+    (void)netif, (void)packet, (void)address;
+    return ERR_MEM;
+}
+
+/* Three duplicate ACKs; `output` gets the fast retransmit. */
+static void ask_again(uint32_t sequence, netif_output_fn output)
+{
+    const netif_output_fn usual = netif_default->output;
+    netif_default->output = output;
+    for (unsigned duplicate = 0; duplicate < 3; duplicate++) {
+        acknowledge(sequence, 0);
+    }
+    netif_default->output = usual;
+}
+
+/* Of the segments `a` to `d`. */
+static void lose_first_segment(netif_output_fn output)
+{
+    wire_first = establish(NULL);
+    memset(wire, 0, sizeof wire);
+    for (char text[] = "a"; text[0] <= 'd'; text[0]++) {
+        client_says(text);
+    }
+    assert_string_equal(wire, "abcd");
+    wire[0] = '-';
+    ask_again(wire_first, output);
+}
+
+static void test_connection_fast_retransmit_repeats_only_the_lost_segment(void **state)
+{
+    (void)state;
+    lose_first_segment(netif_default->output);
+    assert_string_equal(wire, "abcd");
+    assert_int_equal(sent_end, wire_first + 1);
+    reset();
+}
+
+static void test_connection_data_after_a_refused_fast_retransmit_keeps_its_place(void **state)
+{
+    (void)state;
+    lose_first_segment(refuse_packet);
+    client_says("XY");
+    assert_string_equal(wire, "abcdXY");
+    reset();
+}
+
+static void test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place(void **state)
+{
+    (void)state;
+    lose_first_segment(refuse_packet);
+    assert_int_equal(shutdown(client, SHUT_WR), 0);
+    serve();
+    assert_string_equal(wire, "abcd$");
+    reset();
+}
+
+/* After a timeout the congestion window admits only the first segment. */
+static void test_connection_failover_after_a_refused_fast_retransmit_repeats_it(void **state)
+{
+    (void)state;
+    const uint32_t first = establish(NULL);
+    flood();
+    ask_again(first, refuse_packet);
+    connection_knock(&connection, true);
+    for (int ticks = connection.far->rto; ticks >= 0; ticks--) {
+        tcp_slowtmr();
+    }
+    assert_int_equal(sent_end, first + TCP_MSS);
+    reset();
+}
+
 static void test_connection_client_gets_only_the_answer_however_it_is_split(void **state)
 {
     (void)state;
@@ -233,6 +324,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_connection_probe_is_repeated_when_the_world_announces_itself),
         cmocka_unit_test(test_connection_one_byte_is_repeated_to_each_new_leader),
+        cmocka_unit_test(test_connection_fast_retransmit_repeats_only_the_lost_segment),
+        cmocka_unit_test(test_connection_data_after_a_refused_fast_retransmit_keeps_its_place),
+        cmocka_unit_test(test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place),
+        cmocka_unit_test(test_connection_failover_after_a_refused_fast_retransmit_repeats_it),
         cmocka_unit_test(test_connection_client_gets_only_the_answer_however_it_is_split),
         cmocka_unit_test(test_connection_prompt_longer_than_the_window_is_discarded),
         cmocka_unit_test(test_connection_that_ends_before_its_answer_ends_for_the_client),

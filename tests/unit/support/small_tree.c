@@ -70,6 +70,22 @@ uint64_t frames_take_content(uint64_t previous, uint64_t file_pages)
     return frames_take(1);
 }
 
+bool frames_are_promised(void)
+{
+    return false;
+}
+
+uint64_t frames_take_reserved(void)
+{
+    return 0;
+}
+
+uint64_t frames_available_to_caller(bool for_disk)
+{
+    (void)for_disk;
+    return allowed - used;
+}
+
 bool paging_probe(struct probe *probe, const void *at, size_t bytes)
 {
     (void)probe, (void)at, (void)bytes;

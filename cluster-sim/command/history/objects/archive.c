@@ -5,12 +5,14 @@
 #include <errno.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/replacement.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/objects/script.h"
@@ -40,7 +42,9 @@ static enum outcome take_arguments(struct job *job, const char *path, const char
 {
     const struct cluster *cluster = job->script.cluster;
     if (*path == 0 || strlen(path) >= REMOTE_NAME_BYTES_MAX) {
-        return outcome_fail(OUTCOME_USAGE, "the object's path is empty or too long");
+        return outcome_fail(OUTCOME_USAGE,
+                            "the object's path is empty or too long: the limit is %d bytes",
+                            REMOTE_NAME_BYTES_MAX - 1);
     }
     format_hex((const uint8_t *)path, strlen(path), job->path);
     job->shown = file;
@@ -130,8 +134,9 @@ static enum outcome export_command(struct cluster *cluster, const struct argumen
 /* --- Import --- */
 
 /* Copies all that follows the first line. Returns why not, or NULL. */
-static const char *read_file(FILE *file, struct stretch *rest)
+static const char *read_file(const struct cluster *cluster, FILE *file, struct stretch *rest)
 {
+    struct stat facts = {0};
     size_t bytes = fread(piece, 1, FIRST_LINE_BYTES, file);
     if (bytes < FIRST_LINE_BYTES || memcmp(piece, FORMAT_NAME, strlen(FORMAT_NAME)) != 0) {
         return ferror(file) ? strerror(errno) : "it is not a file of `object export`";
@@ -139,9 +144,12 @@ static const char *read_file(FILE *file, struct stretch *rest)
     if (memcmp(piece, FIRST_LINE, FIRST_LINE_BYTES) != 0) {
         return "its format needs a later release of Eidolon";
     }
-    const char *wrong = scratch_new(rest);
+    (void)fstat(fileno(file), &facts);
+    const char *wrong = input_limit_check(cluster, (uint64_t)facts.st_size);
+    wrong = wrong != NULL ? wrong : scratch_new(rest);
     while (wrong == NULL && (bytes = fread(piece, 1, sizeof piece, file)) > 0) {
-        wrong = scratch_add(rest, piece, bytes);
+        wrong = input_limit_check(cluster, rest->bytes + bytes);
+        wrong = wrong != NULL ? wrong : scratch_add(rest, piece, bytes);
     }
     return ferror(file) ? strerror(errno) : wrong;
 }
@@ -204,7 +212,7 @@ static enum outcome import_command(struct cluster *cluster, const struct argumen
     if (file == NULL) {
         return fail_file(&job, strerror(errno));
     }
-    const char *wrong = read_file(file, &rest);
+    const char *wrong = read_file(cluster, file, &rest);
     if (file != stdin) {
         (void)fclose(file);
     }

@@ -1,10 +1,13 @@
 /* `call`, `object list` and `object show`. The world's own command does the work. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/history/objects/world_command.h"
 #include "include/check.h"
+#include "objects/libeidolon/limits.h"
 
 #define HELP_OBJECT "OBJECT is a path in the world, a token, or the JSON of a reference."
 
@@ -47,6 +50,20 @@ static enum outcome run_in_world(struct cluster *cluster, const struct arguments
     return outcome;
 }
 
+/* The world has the same check, but a file need not be sent for it. */
+static enum outcome run_call(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *params = arguments_option(arguments, &params_option);
+    struct stat facts;
+    if (params != NULL && strcmp(params, "-") == 0 && fstat(STDIN_FILENO, &facts) == 0 &&
+        S_ISREG(facts.st_mode) &&
+        facts.st_size - lseek(STDIN_FILENO, 0, SEEK_CUR) >= (off_t)MESSAGE_BYTES_MAX) {
+        return outcome_fail(OUTCOME_USAGE, "standard input must be JSON of less than %zu MiB",
+                            MESSAGE_BYTES_MAX >> 20);
+    }
+    return run_in_world(cluster, arguments);
+}
+
 const struct command cmd_call = {
     .name = "call",
     .form = "DIR OBJECT METHOD [VALUE...] [OPTIONS]",
@@ -58,7 +75,7 @@ const struct command cmd_call = {
     .example = "call demo /acct deposit 5",
     .deadline = &timeout_option,
     .needs = NEEDS_LINUX,
-    .with = run_in_world,
+    .with = run_call,
 };
 
 const struct command cmd_object_list = {

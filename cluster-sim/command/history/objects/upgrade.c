@@ -27,6 +27,7 @@
 #include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "include/object_upgrade.h"
 #include "include/release.h"
 
@@ -147,7 +148,9 @@ static enum outcome check_room(const struct upgrade *upgrade)
     const int64_t programs =
         (upgrade->new_mib > largest ? upgrade->new_mib : largest) - upgrade->old_mib + reserve;
     const int64_t freed = upgrade->other_processes == 0 ? mib_of(files->old_bytes) : 0;
-    const int64_t lacking = programs + mib_of(files->new_bytes) - freed - mib_of(look.free_bytes);
+    const int64_t promised = mib_of(sizes_promised_bytes(cluster, look.programs_bytes));
+    const int64_t kept = promised > 0 ? promised + reserve : programs;
+    const int64_t lacking = kept + mib_of(files->new_bytes) - freed - mib_of(look.free_bytes);
     if (cluster->program_mib == 0) {
         TRY(require_room(cluster, lacking, "--world-memory", cluster->world_memory_mib, ""));
     } else {
