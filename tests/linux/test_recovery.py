@@ -90,6 +90,7 @@ class Resume(RecoveryTest):
     def test_idle_connections_leave_half_of_the_ring_and_may_end_meanwhile(self):
         ports = self.open(300)
         self.forward(10000)
+        self.segments()  # wakes the world: time that it has not seen counts as part of the outage
         self.world.command("hold")
         self.world.command("stand 100")
         self.world.rest(held=RING_SLOTS // 2)

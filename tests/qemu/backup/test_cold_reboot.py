@@ -291,7 +291,9 @@ class Interrupted(VaultCase):
         self.assertIn(int(ledger) - acknowledged[-1], (0, 1))
         self.assertEqual(cluster.execute("print(root.things)"), "[1, 2]\n")
         cluster.command("rewind", undo_point(result), "--yes")
-        self.assertEqual(shell(cluster, "test ! -e /root/later; cat /root/ledger"), ledger + "\n")
+        resumed = shell(cluster, "test ! -e /root/later; cat /root/ledger")
+        # The server continues there, and may have received the next number already.
+        self.assertIn(int(resumed), (int(ledger), acknowledged[-1] + 1))
         cluster.wait_equal_digests()
 
 

@@ -1,5 +1,6 @@
 """Running nodes repair damaged blocks from each other, and survive those that nobody has."""
 
+import json
 import os
 import struct
 
@@ -42,6 +43,9 @@ class Repair(TestCase):
         clone.wait_ok()
         incarnations = self.counts("incarnation")
         clone.command("scrub")
+        self.assertEqual(json.loads(clone.command("scrub", "-o", "json"))["nodes"],
+                         [{"id": node, "ok": True, "repaired_blocks": 0, "damaged_blocks": 0}
+                          for node in (1, 2, 3)])
         self.assertEqual(self.counts("repaired_blocks"), [1, 1, 1])
         self.assertEqual(self.counts("incarnation"), incarnations)
         large_files.verify(clone, "/cold", MIB)
@@ -62,7 +66,10 @@ class Repair(TestCase):
         clone = self.make_clone(1)
         self.flip(1, LEAVES[1])
         clone.start()
-        self.assertExit(clone.try_command("scrub"), DEGRADED)
+        scrub = clone.try_command("scrub", "-o", "json")
+        self.assertExit(scrub, DEGRADED, "node 1: scrubbed")
+        node, = json.loads(scrub.stdout)["nodes"]
+        self.assertEqual((node["ok"], node["damaged_blocks"] > 0), (False, True))
         self.assertExit(clone.try_command("shell", "--", "sh", "-c", "cat /cold >/dev/null"), 1)
         clone.stop()
         clone.try_command("start")

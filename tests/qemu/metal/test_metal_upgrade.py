@@ -77,7 +77,11 @@ class OneNode(kernel_slots.TestCase):
             self.assertIn("interrupted", command.communicate(timeout=lab.DEADLINE_S)[1])
         machine.monitor("cont")
         machine.wait_log("on trial")
-        self.assertWorldIsIntact()
+        self.assertEqual(self.plant.wait_host(deadline_s=metal.BOOT_S), 1)
+        self.assertEqual(self.plant.execute("print(root.day)"), "monday\n")
+        status = self.plant.try_command("status")
+        self.assertExit(status, lab.DEGRADED)
+        self.assertIn("`upgrade` is unfinished", status.stdout)
         self.assertRuns(kernel, trial=True)
 
     def test_an_interrupted_upgrade_is_undone_or_finished(self):

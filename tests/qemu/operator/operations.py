@@ -8,12 +8,14 @@ import collections
 import random
 import re
 import shutil
+import time
 
 import lab
 
 Change = collections.namedtuple("Change", "words is_done", defaults=[lambda: True])
 Operation = collections.namedtuple("Operation", "prepare nodes on_hosts")
 OPERATIONS = {}  # by the command, and the option that makes it another operation
+DRAIN_LEASE_S = 120  # AGENT_LEASE_S
 
 READ_ONLY = {
     "status", "events", "log", "list", "ps", "history", "get", "object list", "object show",
@@ -184,6 +186,16 @@ def set_address(operator, directory):
                   lambda: world(operator)["address"] == address)
 
 
+@operation("network ports")
+def set_ports(operator, directory):
+    """Both settings admit the operator's clients."""
+    def all_open():
+        return operator.report("network", "ports", directory)["all_open"]
+    before = all_open()
+    rules = ["1-65535", "1-65535/udp"] if before else ["all"]
+    return Change(["network", "ports", directory, *rules], lambda: all_open() != before)
+
+
 @operation("upgrade")
 def upgrade(operator, directory):
     """To the same kernel: a native node runs no other."""
@@ -329,7 +341,14 @@ def move(operator, directory):
 
 @operation("host drain", nodes=3, on_hosts=True)
 def drain(operator, directory):
-    return Change(["host", "drain", random.choice(operator.status()["nodes"])["host"]])
+    """A killed drain blocks those of other nodes until its lease ends, so the node is kept."""
+    hosts = {node["id"]: node["host"] for node in operator.status()["nodes"]}
+    if operator.drained not in hosts:
+        time.sleep(DRAIN_LEASE_S if operator.drained else 0)
+        operator.drained = random.choice(list(hosts))
+    if operator.drained in operator.nodes(voter=True) and random.random() < 0.5:
+        operator.must("move", directory, operator.drained)
+    return Change(["host", "drain", hosts[operator.drained]])
 
 
 @operation("host resume", nodes=3, on_hosts=True)

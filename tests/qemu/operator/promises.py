@@ -52,7 +52,7 @@ class Operator(lab.TestCase):
 
     def begin(self, nodes):
         self.began, self.numbers = time.monotonic(), itertools.count(1)
-        self.directories, self.dead_hosts = ["c"], set()
+        self.directories, self.dead_hosts, self.drained = ["c"], set(), None
         self.acknowledged, self.is_rewinding = set(), False
         self.backups, self.owner_keys = [], set()
         (self.place / "secret").write_text("four words of mine\n")

@@ -19,6 +19,7 @@ POINTS_DRAWN = 40
 FILE_CALLS = "rename", "unlink"
 # If a host died as well, acknowledged writes could be lost without any defect.
 REDUCE_COPIES = "node add", "node remove", "node replace", "node lose-disk", "recover"
+MOST_POINTS = "recover", "node_replace"  # their tests start first
 
 
 def operations_for(operator):
@@ -165,6 +166,10 @@ class Enumeration(Trials):
                 words = "_".join(name.replace("-", " ").split())
                 setattr(cls, f"test_{words}_{check.__name__}",
                         lambda self, name=name, check=check: self.enumerate(name, check))
+
+    @property
+    def LONG(self):
+        return any(f".test_{name}_killed" in self.id() for name in MOST_POINTS)
 
     def enumerate(self, name, check):
         self.begin(OPERATIONS[name].nodes)

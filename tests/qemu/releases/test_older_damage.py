@@ -58,7 +58,8 @@ class OlderDamage(TestCase):
         large_files.verify(clone, "/new", 8)
         for point in clone.moments():
             clone.command("history", "drop", point["number"])
-        self.assertExit(clone.try_command("scrub"), OK)
+        # The file's runs were short, and the world discards those in the background (sweep.h).
+        wait_until(lambda: clone.try_command("scrub").returncode == OK, "the loss ends")
 
     def test_wide_epoch_on_a_node_with_less_ram(self):
         cluster = self.older("--size", "1G", "--memory", 512)

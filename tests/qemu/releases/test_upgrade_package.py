@@ -4,6 +4,7 @@ package on each host, then `eidolon upgrade` runs on the workstation.
 Each host has a dpkg root of its own, and private mounts for what `node install` writes.
 fake_systemd stands in for systemd."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -83,7 +84,11 @@ class UpgradeByPackage(test_hosts.Hosts):
 
     def programs(self, host):
         """The executable of each process on `host`, by process id."""
-        return {pid: os.readlink(f"/proc/{pid}/exe") for pid in host.processes()}
+        found = {}
+        for pid in host.processes():
+            with contextlib.suppress(FileNotFoundError):  # it has ended meanwhile
+                found[pid] = os.readlink(f"/proc/{pid}/exe")
+        return found
 
     def open_cat(self):
         """`cat` in the world, by the old command and its background process."""
@@ -111,9 +116,9 @@ class UpgradeByPackage(test_hosts.Hosts):
         before = self.programs(host)
         (qemu,) = [pid for pid in before if "qemu" in before[pid]]
         self.assertNotIn("not replaced", self.install(host, package).stderr)
-        after = self.programs(host)
-        self.assertEqual(before.keys() & after.keys(), {qemu})
-        self.assertIn(command, after.values())
+        self.assertEqual(before.keys() & self.programs(host).keys(), {qemu})
+        # The new agent restricts its unit, and lets systemctl replace it once more.
+        wait_until(lambda: command in self.programs(host).values(), "the new agent runs")
 
     def test_package_and_upgrade_fix_a_running_cluster_and_connections_stay(self):
         self.assertExit(self.command(self.old, "start"), OK)

@@ -6,7 +6,7 @@ import tempfile
 
 import earlier_releases
 import early_clusters
-from lab import Cluster
+from lab import OK, Cluster
 from scenario import WatchedCluster
 
 # Commits of tests/releases.
@@ -15,6 +15,9 @@ RELEASE_0_2 = "737a081"
 RELEASE_81BB865 = "81bb865"  # it calls itself 0.2.0, too
 RELEASE_0_8_5 = "f4ef73b"
 RELEASE_0_14_1 = "2065f94"
+
+# In earlier releases `create` rarely fails with this. test_system_marks.c covers the fix.
+STALE_MARK = "pages of its system's files, not"
 
 needs_compat = earlier_releases.needs(RELEASE_0_1)
 
@@ -86,7 +89,10 @@ def released_cluster(test, *options, release=RELEASE_81BB865):
     cluster.old = Cluster(cluster.directory)
     cluster.old_command = cluster.old.program = released_command(folder, release)
     test.addCleanup(test.remove_cluster, cluster)
-    cluster.old.command("create", *options)
+    created = cluster.old.try_command("create", *options)
+    if STALE_MARK in created.stderr:
+        created = cluster.old.try_command("create", *options)
+    test.assertExit(created, OK)
     cluster.old.start()
     return cluster
 
