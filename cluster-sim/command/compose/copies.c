@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose/host_tree.h"
+#include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/container_store.h"
@@ -67,7 +68,8 @@ const char *copies_plan(struct plan *plan, const struct plan_service *service, c
         progress("%s: %s", member_text(mount, "at"),
                  fault("%.300s does not exist, so an empty directory is mounted", path));
     } else if (wrong == NULL) {
-        wrong = host_tree_hash_each(real, hash, &files);
+        wrong = place_check_mount(plan->cluster, plan->request, real);
+        wrong = wrong != NULL ? wrong : host_tree_hash_each(real, hash, &files);
     }
     format_hex(hash, sizeof hash, digits);
     plan_name_source(source, "copies",

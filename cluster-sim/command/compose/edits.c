@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose/host_tree.h"
+#include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "include/check.h"
 #include "include/container_edits.h"
@@ -210,7 +211,8 @@ static const char *send_all(struct edits *edits, const json_t *bind)
 {
     const char *wrong = host_path_resolve(member_text(bind, "path"), true, edits->real);
     if (wrong == NULL && *edits->real != 0) {
-        wrong = host_tree_survey(edits->real, edits->now);
+        wrong = place_check_mount(edits->plan->cluster, edits->plan->request, edits->real);
+        wrong = wrong != NULL ? wrong : host_tree_survey(edits->real, edits->now);
         wrong = wrong != NULL
                     ? wrong
                     : host_tree_pack(edits->real, plan_incoming(member_text(bind, "source")),

@@ -15,7 +15,7 @@
 
 struct tree {
     const char *name;
-    uint8_t *hash; /* one of these three is set */
+    uint8_t *hash; /* at most one of these three is set */
     json_t *states;
     struct upload *upload;
     struct host_files *each; /* filled beside `hash`, or searched beside `upload`; or NULL */
@@ -145,8 +145,10 @@ static const char *take_entry(struct tree *tree, const struct walk_entry *entry)
     if (tree->upload != NULL) {
         return pack_entry(tree, name, facts, entry->link, content);
     }
-    return (tree->hash != NULL ? hash_entry : survey_entry)(tree, name, facts, entry->link,
-                                                            content.file);
+    if (tree->hash != NULL) {
+        return hash_entry(tree, name, facts, entry->link, content.file);
+    }
+    return tree->states == NULL ? NULL : survey_entry(tree, name, facts, entry->link, content.file);
 }
 
 static bool has(const char *directory, const char *name)
@@ -188,6 +190,14 @@ static enum walk_step visit(void *context, struct walk_entry *entry)
 static const char *walk_through(const char *path, struct tree tree)
 {
     walk_tree(&(struct walk){.visit = visit, .context = &tree}, path);
+    return tree.wrong;
+}
+
+const char *host_tree_measure(const char *path, uint64_t *bytes)
+{
+    struct tree tree = {.name = ""};
+    walk_tree(&(struct walk){.visit = visit, .context = &tree}, path);
+    *bytes = tree.bytes;
     return tree.wrong;
 }
 

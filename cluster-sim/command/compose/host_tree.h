@@ -24,6 +24,8 @@ struct host_files {
     const char *source; /* where the world's store has that tree */
 };
 
+/* Checks the limits of a mount, and sums up its files' sizes. It reads no file. */
+const char *host_tree_measure(const char *path, uint64_t *bytes);
 /* Hashes names, modes, owners and contents, but not times. */
 const char *host_tree_hash(const char *path, uint8_t hash[COMPOSE_KEY_BYTES]);
 /* Also appends to `files`. */

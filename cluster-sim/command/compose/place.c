@@ -1,5 +1,6 @@
 #include "cluster-sim/command/compose/place.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,8 +9,10 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/cluster/create_command.h"
 #include "cluster-sim/command/cluster/start.h"
+#include "cluster-sim/command/compose/host_tree.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/nodes/status/status.h"
@@ -116,6 +119,24 @@ enum outcome place_find(struct cluster *cluster, const struct up_request *reques
     TRY(cluster_size(cluster) == 0 ? cluster_enter(cluster, request->directory) : OUTCOME_OK);
     TRY(request->sizes != NULL ? check_options(cluster, request->sizes) : OUTCOME_OK);
     return take(cluster);
+}
+
+const char *place_check_mount(const struct cluster *cluster, const struct up_request *request,
+                              const char *path)
+{
+    uint64_t bytes;
+    const char *size = size_option(request, &up_size_option);
+    const char *wrong = host_tree_measure(path, &bytes);
+    if (wrong != NULL) {
+        return wrong;
+    }
+    if (cluster->program_mib != 0) { /* otherwise place_make_room grows the world */
+        wrong = input_limit_check(cluster, bytes);
+    } else if (size != NULL &&
+               bytes >> 20 > arguments_mib(request->sizes, &up_size_option, UINT_MAX)) {
+        wrong = fault("it is larger than a world of --size %s; choose a larger one", size);
+    }
+    return wrong == NULL ? NULL : fault("cannot copy %.300s: %s", path, wrong);
 }
 
 /* The usual size, or more where the files would take over half of it. */

@@ -10,6 +10,10 @@ bool place_has_cluster(const char *directory);
 bool place_has_v3(const struct cluster *cluster, const struct up_request *request);
 /* Enters the cluster of `up`, and locks it. If there is none, `cluster` stays zeros. */
 MUST_CHECK enum outcome place_find(struct cluster *cluster, const struct up_request *request);
+/* Refuses a mount's file or directory that can never fit, without reading its files. Returns an
+ * error text (rootfs/scratch.h), which is not reported. */
+const char *place_check_mount(const struct cluster *cluster, const struct up_request *request,
+                              const char *path);
 /* With the options of `up`, and room for files of `bytes`; then as place_find. */
 MUST_CHECK enum outcome place_create(struct cluster *cluster, const struct up_request *request,
                                      uint64_t bytes);

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +22,11 @@ static bool has(const char *directory, const char *name)
            lstat(path, &facts) == 0;
 }
 
+static bool is_image(const char *path)
+{
+    return has(path, "oci-layout") || has(path, "manifest.json");
+}
+
 bool directory_may_be_system(const char *path)
 {
     for (const char *const *name = system_root_directories; *name != NULL; name++) {
@@ -28,7 +34,32 @@ bool directory_may_be_system(const char *path)
             return true;
         }
     }
-    return has(path, "oci-layout") || has(path, "manifest.json");
+    return is_image(path);
+}
+
+/* Hard links share a file's size. directory_write reports what cannot be read. */
+static enum walk_step add_size(void *context, struct walk_entry *entry)
+{
+    uint64_t *bytes = context;
+    if (entry->error != 0) {
+        return WALK_SKIP;
+    }
+    if (S_ISREG(entry->facts.st_mode)) {
+        *bytes += (uint64_t)entry->facts.st_size / MAX(entry->facts.st_nlink, 1);
+    }
+    return *bytes >> 20 < ROOTFS_UNPACKED_MIB_MAX ? WALK_CONTINUE : WALK_STOP;
+}
+
+const char *directory_measure(const char *path, uint64_t *bytes)
+{
+    char root[PATH_MAX];
+    *bytes = 0;
+    if (directory_may_be_system(path) && !is_image(path) &&
+        snprintf(root, sizeof root, "%s/.", path) < PATH_MAX) {
+        walk_tree(&(struct walk){.visit = add_size, .context = bytes, .stays_on_mount = true},
+                  root);
+    }
+    return scratch_admit(&(struct stretch){.file = -1}, *bytes);
 }
 
 struct writing {

@@ -44,6 +44,8 @@ const struct command_option create_disk_option = {
     "--system takes `debian`, `debian13`, `desktop`, `small`, a root file system as a " \
     "directory or a tar, what `docker save` writes, or docker://IMAGE"
 
+#define NO_SYSTEM "`%s` cannot be a world's system: %s"
+
 enum source { SOURCE_NAMED, SOURCE_DEBIAN, SOURCE_DESKTOP, SOURCE_SMALL };
 
 static bool is_debian(enum source source)
@@ -233,6 +235,30 @@ static enum outcome fit_size(const struct arguments *arguments, enum source sour
     return OUTCOME_OK;
 }
 
+static enum outcome refuse_size(enum outcome outcome, unsigned system_mib, unsigned world_mib)
+{
+    return outcome_fail(outcome,
+                        "a system of %u MiB is too large for a world of %u MiB; choose a larger "
+                        "one with --size",
+                        system_mib, world_mib);
+}
+
+/* Before the files are read, where they alone exceed the world. `fit` decides all other cases. */
+static enum outcome check_directory(const struct arguments *arguments, const char *path)
+{
+    uint64_t bytes;
+    const char *wrong = directory_measure(path, &bytes);
+    if (wrong != NULL) {
+        return outcome_fail(OUTCOME_FAILED, NO_SYSTEM, path, wrong);
+    }
+    const unsigned mib = (unsigned)(bytes >> 20);
+    const unsigned world_mib =
+        arguments_mib(arguments, &create_size_option, COMMAND_WORLD_MEMORY_MIB_MAX);
+    const enum outcome refusal =
+        arguments_has(arguments, &create_size_option) ? OUTCOME_USAGE : OUTCOME_FAILED;
+    return mib <= world_mib ? OUTCOME_OK : refuse_size(refusal, mib, world_mib);
+}
+
 /* What the user does not say follows from the system; who names less gets what is needed. */
 static enum outcome fit(const struct arguments *arguments, enum source source, uint64_t bytes,
                         struct create_options *options)
@@ -248,10 +274,7 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
         return fit_size(arguments, source, needed, options);
     }
     if (needed > COMMAND_WORLD_MEMORY_MIB_MAX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a system of %u MiB is too large for a world of %d MiB; choose a "
-                            "larger one with --size",
-                            mib, COMMAND_WORLD_MEMORY_MIB_MAX);
+        return refuse_size(OUTCOME_FAILED, mib, COMMAND_WORLD_MEMORY_MIB_MAX);
     }
     if (!arguments_has(arguments, &create_world_memory_option)) {
         *world_mib = source == SOURCE_SMALL ? needed : usual_world_mib(source, mib);
@@ -343,6 +366,8 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
         TRY(own_file_find(OWN_FILE_SMALL_SYSTEM, path));
     } else if (source == SOURCE_DESKTOP) {
         TRY(own_file_find(OWN_FILE_DESKTOP, path));
+    } else if (source == SOURCE_NAMED) {
+        TRY(check_directory(arguments, named));
     }
     scratch_choose(options->directory);
     const bool is_own_file = source == SOURCE_SMALL || source == SOURCE_DESKTOP;
@@ -352,7 +377,7 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
     wrong = wrong == NULL ? make_settings(arguments, config, options) : wrong;
     json_decref(config);
     if (wrong != NULL) {
-        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be a world's system: %s", named, wrong);
+        return outcome_fail(OUTCOME_FAILED, NO_SYSTEM, named, wrong);
     }
     TRY(fit(arguments, source, bytes, options));
     TRY(add_python(&tar, options->directory));

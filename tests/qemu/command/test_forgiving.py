@@ -11,6 +11,7 @@ from pathlib import Path
 import fakes
 import lab
 from at_terminal import type_at_terminal
+from compose_project import Project
 from lab import FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE, eidolon
 from processes import wait_for
 from sets import slow
@@ -201,6 +202,32 @@ class World(lab.TestCase):
                 wait_for(put, lambda: bytes_read(put) > 4 << 20, "what fits is being sent")
             finally:
                 put.kill()
+
+    def test_a_tree_that_cannot_fit_is_refused_before_it_is_read(self):
+        cluster, project = self.cluster(1, system="small", size="512M"), Project(self.folder())
+        for tree, count in ("five", 5), ("nine", 9):
+            for number in range(count):
+                project.write(f"{tree}/usr/{number}", "")
+                os.truncate(project.directory / f"{tree}/usr/{number}", GIB)
+        for line, mount, code, limit in (
+            ("create new --system five --size 1G", "", USAGE, "a world of 1024 MiB"),
+            ("create new --system five", "", FAILED, "a world of 4096 MiB"),
+            ("create new --system nine --size 20G", "", FAILED, "8192 MiB"),
+            ("up new --size 1G", "./five:/data", FAILED, "--size 1G"),
+            ("up new", "./nine:/data:ro", FAILED, "8192 MiB"),
+            (f"up {cluster.directory}", "./five:/data", FAILED, "size is 512 MiB"),
+            (f"up {cluster.directory}", "./five:/data:ro", FAILED, "size is 512 MiB"),
+        ):
+            project.describe({"web": {"volumes": [mount]}})
+            with self.subTest(line, mount=mount):
+                # A process inherits the counts of the children that it has waited for.
+                result = subprocess.run(
+                    ["sh", "-c", '"$@"; code=$?; cat /proc/$$/io; exit $code', "sh", lab.EIDOLON,
+                     *line.split()], cwd=project.directory, env=os.environ | project.environment,
+                    text=True, capture_output=True, timeout=lab.DEADLINE_S)
+                self.assertExit(result, code, limit)
+                self.assertLess(int(re.search(r"rchar: (\d+)", result.stdout)[1]), GIB)
+                self.assertFalse((project.directory / "new").exists())
 
     def test_restore_points_are_completed_and_a_hung_cluster_is_not_awaited(self):
         cluster = self.cluster(1, system="small")
