@@ -205,6 +205,8 @@ class World(lab.TestCase):
 
     def test_a_tree_that_cannot_fit_is_refused_before_it_is_read(self):
         cluster, project = self.cluster(1, system="small", size="512M"), Project(self.folder())
+        new = project.directory / "new"
+        self.addCleanup(eidolon, "stop", str(new))
         for tree, count in ("five", 5), ("nine", 9):
             for number in range(count):
                 project.write(f"{tree}/usr/{number}", "")
@@ -227,7 +229,7 @@ class World(lab.TestCase):
                     text=True, capture_output=True, timeout=lab.DEADLINE_S)
                 self.assertExit(result, code, limit)
                 self.assertLess(int(re.search(r"rchar: (\d+)", result.stdout)[1]), GIB)
-                self.assertFalse((project.directory / "new").exists())
+                self.assertFalse(new.exists())
 
     def test_restore_points_are_completed_and_a_hung_cluster_is_not_awaited(self):
         cluster = self.cluster(1, system="small")
