@@ -219,6 +219,7 @@ class Local(Logins, lab.TestCase):
                 lambda: "removed 1" in plant.try_command("node", "manage", 1, "status").stdout,
                 "the node has halted")
             command.kill()
+            command.wait()  # until then it holds the directory's lock for changes
         plant.command("keys", "rotate", "--nodes")
         plant.wait_ok()
         self.assertOpen(login)
