@@ -7,6 +7,7 @@
 
 #include "cluster-sim/command/base/nearest.h"
 #include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/cluster/enter.h"
 #include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/table.h"
@@ -117,9 +118,7 @@ enum outcome slips_check_directory(const struct arguments *arguments)
     struct nearest nearest = {0};
     find_subcommand(arguments, &nearest);
     if (nearest.count > 0) {
-        return outcome_fail(OUTCOME_NOT_FOUND,
-                            "no cluster in %s: there is no such directory; did you mean %s?",
-                            arguments->words[0], nearest.text);
+        return enter_refuse_absent(arguments->words[0], nearest.text);
     }
     for (int at = 1; at < arguments->word_count && access(arguments->words[0], F_OK) != 0; at++) {
         if (cluster_is_directory(arguments->words[at])) {

@@ -50,6 +50,13 @@ static void find_nearest(const char *directory, struct nearest *nearest)
     }
 }
 
+enum outcome enter_refuse_absent(const char *directory, const char *candidates)
+{
+    return outcome_fail(OUTCOME_NOT_FOUND,
+                        "no cluster in %s: there is no such directory; did you mean %s?", directory,
+                        candidates);
+}
+
 enum outcome enter_for_command(struct cluster *cluster, const char *directory,
                                const struct command *command)
 {
@@ -58,9 +65,7 @@ enum outcome enter_for_command(struct cluster *cluster, const char *directory,
         find_nearest(directory, &nearest);
     }
     if (nearest.count > 0) {
-        return outcome_fail(OUTCOME_NOT_FOUND,
-                            "no cluster in %s: there is no such directory; did you mean %s?",
-                            directory, nearest.text);
+        return enter_refuse_absent(directory, nearest.text);
     }
     TRY(cluster_enter(cluster, directory));
     registry_add(cluster->directory);

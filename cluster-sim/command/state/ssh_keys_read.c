@@ -10,8 +10,6 @@
 #define BEGIN "-----BEGIN OPENSSH PRIVATE KEY-----\n"
 #define END "-----END OPENSSH PRIVATE KEY-----"
 
-enum { FILE_BYTES_MAX = SSH_KEY_FILE_BYTES_MAX };
-
 /* What is left of a key file (PROTOCOL.key of OpenSSH); `wrong` once something did not fit. */
 struct reader {
     const uint8_t *at;
@@ -78,8 +76,8 @@ int ssh_keys_read_owner(struct identity *owner)
 
 int ssh_keys_read_private(const char *path, struct identity *out)
 {
-    char text[FILE_BYTES_MAX];
-    uint8_t key[FILE_BYTES_MAX];
+    char text[SSH_KEY_FILE_BYTES_MAX];
+    uint8_t key[SSH_KEY_FILE_BYTES_MAX];
     size_t bytes = 0;
     int error = file_read(path, text, sizeof text, NULL);
     if (error == 0) {
@@ -98,8 +96,8 @@ int ssh_keys_read_private(const char *path, struct identity *out)
 int ssh_keys_read_public(const char *path, uint8_t key[32])
 {
     static const char type[] = "ssh-ed25519 ";
-    char text[FILE_BYTES_MAX];
-    uint8_t blob[FILE_BYTES_MAX], point[crypto_scalarmult_BYTES];
+    char text[SSH_KEY_FILE_BYTES_MAX];
+    uint8_t blob[SSH_KEY_FILE_BYTES_MAX], point[crypto_scalarmult_BYTES];
     struct reader reader = {blob, 0, false};
     const int error = file_read(path, text, sizeof text, NULL);
     if (error != 0) {
