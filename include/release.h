@@ -6,7 +6,7 @@
 #define EIDOLON_RELEASE_H
 
 #define RELEASE_MAJOR 0
-#define RELEASE_MINOR 17
+#define RELEASE_MINOR 18
 #define RELEASE_PATCH 0
 
 #define RELEASE_WORDS_OF(major, minor, patch) #major "." #minor "." #patch
