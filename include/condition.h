@@ -49,6 +49,9 @@ enum condition_kind {
     CONDITION_WORLD_BLOCKED,
     CONDITION_OPERATION_ABANDONED,
     CONDITION_UNCONFINED,
+    CONDITION_TWO_LEADERS,
+    CONDITION_DISK_SLOW,
+    CONDITION_SIZES_PENDING,
     CONDITION_KINDS,
 };
 
@@ -133,9 +136,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_KERNEL_FAILED] = {"kernel-failed", EVENT_UPGRADE, false,
                                  "see why: eidolon log DIR NUMBER\n"
                                  "the next upgrade that succeeds clears this: eidolon upgrade DIR"},
-    [CONDITION_KEYS_EXPOSED] =
-        {"keys-exposed", EVENT_NODE, true,
-         "unless that command still runs, finish it: eidolon keys rotate DIR"},
+    [CONDITION_KEYS_EXPOSED] = {"keys-exposed", EVENT_NODE, true,
+                                "until then, whoever has the old keys can decrypt new data"},
     [CONDITION_COLD_REBOOT] =
         {"cold-reboot", EVENT_WORLD, true,
          "unless that command still runs, finish it: eidolon world reboot DIR --cold\n"
@@ -155,6 +157,17 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
                                        "until then other changes are refused, but no repair is"},
     [CONDITION_UNCONFINED] = {"unconfined", EVENT_NODE, false,
                               "see why on that host: journalctl -u 'eidolon-*'"},
+    [CONDITION_TWO_LEADERS] =
+        {"two-leaders", EVENT_NODE, true,
+         "stop the old copy, which keeps its disk: eidolon node stop DIR NUMBER\n"
+         "only that disk has what clients have written to the copy; save it if you need that\n"
+         "repair its link to the others; it then gives up those writes, and rejoins: eidolon node "
+         "start DIR NUMBER"},
+    [CONDITION_DISK_SLOW] = {"disk-slow", EVENT_DISK, true,
+                             "check that disk, and what else uses it; each reply waits for the "
+                             "disks of a majority"},
+    [CONDITION_SIZES_PENDING] = {"sizes-pending", EVENT_NODE, true,
+                                 "or give that command the values that the node is to keep"},
 };
 
 #endif

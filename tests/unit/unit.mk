@@ -105,8 +105,9 @@ $(call unit_test,start_progress,$(call in_command,cluster/start_progress))
 $(call unit_test,migration_words,$(call in_command,legacy/migration_words base/file))
 
 # What `status` says of each state, from structs.
-$(call unit_test,$(addprefix status_,advice behind conditions storage), \
-	$(call in_command,$(addprefix nodes/status/,behind judge roster store) base/amount base/file))
+$(call unit_test,$(addprefix status_,advice behind conditions leaders storage), \
+	$(call in_command,$(addprefix nodes/status/,behind judge leaders roster store) base/amount \
+	base/file))
 $(call unit_test,status_conditions status_storage, \
 	$(call in_command,base/json base/timestamp base/names base/outcome),-ljansson)
 $(call unit_test,status_storage,$(call in_command,status/status_storage))

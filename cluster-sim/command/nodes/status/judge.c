@@ -5,6 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/status/behind.h"
+#include "cluster-sim/command/nodes/status/leaders.h"
 
 /* --- One node --- */
 
@@ -131,21 +132,6 @@ static void judge_node(const struct cluster *cluster, struct node_status *node, 
 
 /* --- All of them --- */
 
-/* The leader that hears a majority; of two (one is deposed and does not know it yet) that of the
- * higher term. 0: none. */
-static unsigned find_leader(const struct cluster *cluster, const struct cluster_status *status)
-{
-    unsigned leader = 0;
-    FOR_EACH_NODE (node, cluster->members) {
-        const struct node_status *about = &status->nodes[node];
-        if (about->answered && about->majority && strcmp(about->role, "leader") == 0 &&
-            (leader == 0 || about->term > status->nodes[leader].term)) {
-            leader = node;
-        }
-    }
-    return leader;
-}
-
 static void note_lost_links(const struct cluster *cluster, struct cluster_status *status,
                             unsigned leader)
 {
@@ -260,7 +246,7 @@ static enum cluster_state judge_cluster(const struct cluster *cluster,
 
 void status_judge(const struct cluster *cluster, struct cluster_status *status)
 {
-    unsigned leader = find_leader(cluster, status);
+    unsigned leader = status_find_leader(cluster, status);
     status->leader = leader;
     const node_set spares = status_spares(cluster, status);
     FOR_EACH_NODE (node, cluster->members) {
@@ -275,6 +261,7 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
         }
     }
     if (leader != 0) {
+        status_judge_rivals(cluster, status);
         note_lost_links(cluster, status, leader);
     }
     status_judge_behind(cluster, status, leader);
@@ -320,7 +307,7 @@ bool status_is_blind(const struct cluster *cluster, const struct cluster_status 
             status->nodes[node].answered && status->nodes[node].majority ? node_set_of(node) : 0;
     }
     return silent != 0 && node_set_is_majority(silent | hearing, status_voters(cluster, status)) &&
-           find_leader(cluster, status) == 0;
+           status_leader_claims(cluster, status) == 0;
 }
 
 enum outcome status_outcome(const struct cluster_status *status)

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status/judge.h"
+#include "cluster-sim/command/nodes/status/leaders.h"
 #include "cluster-sim/command/nodes/status/world.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/release.h"
@@ -414,13 +415,22 @@ static void find_excluded(const struct cluster *cluster, struct cluster_status *
     }
 }
 
-void status_collect(const struct cluster *cluster, struct cluster_status *status)
+static void ask_all(const struct cluster *cluster, struct cluster_status *status)
 {
     memset(status, 0, sizeof *status);
     node_ops(cluster)->survey(cluster, status);
     ask_through_switch(cluster, status);
     if (calls[0].status == STATUS_CLOSED && !placement_of(cluster)->has_agents) {
         ask_directly(cluster, status);
+    }
+}
+
+void status_collect(const struct cluster *cluster, struct cluster_status *status)
+{
+    ask_all(cluster, status);
+    /* The answers may be from before and after an election. Later ones are all from after it. */
+    if (node_set_count(status_leader_claims(cluster, status)) > 1) {
+        ask_all(cluster, status);
     }
     explain_absences(cluster, status);
     first_disk_withhold(cluster, status);
