@@ -24,8 +24,9 @@ enum status log_create(struct log **out, const struct machine *machine, uint64_t
     log->memory = machine->reserve(machine->context, LOG_MEMORY_BYTES, 64);
     log->batches = machine->reserve(machine->context, (size_t)LOG_BATCHES_MAX * LOG_BATCH_BYTES_MAX, LOG_BLOCK);
     log->read_buffer = machine->reserve(machine->context, LOG_READ_BYTES, LOG_BLOCK);
+    log->marking.block = machine->reserve(machine->context, LOG_BLOCK, LOG_BLOCK);
     if (log->slots == NULL || log->memory == NULL || log->batches == NULL || log->read_buffer == NULL ||
-        !log_parity_create(log)) {
+        log->marking.block == NULL || !log_parity_create(log)) {
         return STATUS_NO_MEMORY;
     }
     log_restart(log, 0, 0);
@@ -84,6 +85,21 @@ uint32_t log_body_bytes_from(const struct log *log, uint64_t index)
 uint64_t log_persisted(const struct log *log)
 {
     return log->persisted;
+}
+
+uint64_t log_known_commit(const struct log *log)
+{
+    return log->commit > log->base_index ? log->commit : log->base_index;
+}
+
+bool log_is_cut(const struct log *log)
+{
+    return log->is_cut;
+}
+
+const struct log_mark *log_newest_mark(const struct log *log)
+{
+    return &log->marking.newest;
 }
 
 uint64_t log_tail(const struct log *log)
@@ -228,6 +244,7 @@ void log_truncate(struct log *log, uint64_t index)
         log->resident_first = log->last + 1;
     }
     log->persisted = log->persisted > log->last ? log->last : log->persisted;
+    log->commit = log->commit > log->last ? log->last : log->commit;
     log->staged = log->staged > log->last ? log->last : log->staged;
     log->round_last = log->round_last > log->last ? log->last : log->round_last;
 }
@@ -274,6 +291,12 @@ uint64_t log_appended_ns(const struct log *log, uint64_t index)
     return index > log->base_index && index <= log->last ? log_slot_of(log, index)->appended_ns : 0;
 }
 
+void log_note_commit(struct log *log, uint64_t index)
+{
+    index = index > log->last ? log->last : index;
+    log->commit = index > log->commit ? index : log->commit;
+}
+
 void log_cut(struct log *log, uint64_t index)
 {
     index = index > log->persisted ? log->persisted : index;
@@ -290,7 +313,7 @@ void log_cut(struct log *log, uint64_t index)
 
 void log_restart(struct log *log, uint64_t index, uint64_t term)
 {
-    log->base_index = log->last = log->staged = log->persisted = index;
+    log->base_index = log->last = log->staged = log->persisted = log->commit = index;
     log->base_term = term;
     log->resident_first = index + 1;
     log->memory_head = 0;
@@ -445,6 +468,7 @@ void log_check(const struct log *log)
     CHECK(log->base_index <= log->persisted);
     CHECK(log->persisted <= log->staged);
     CHECK(log->staged <= log->last);
+    CHECK(log->commit <= log->last);
     CHECK(log->last - log->base_index <= LOG_ENTRIES_MAX);
     CHECK(log->resident_first > log->base_index);
     CHECK(log->resident_first <= log->last + 1);

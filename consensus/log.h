@@ -3,7 +3,8 @@
  * Owns: the log region, the index of the entries in it, recent bodies in memory. Promises: log_persisted() never names an entry that a flush does not
  * cover; entries are written in order, and while a flush is outstanding later ones coalesce into the next write (group commit); a write never
  * touches a block of an earlier one, so a torn write damages nothing that was flushed. What was flushed and is bad at the next start is
- * repaired (log_parity.h) or CORRUPT, never a shorter log.
+ * repaired (log_parity.h) or CORRUPT, never a shorter log. At the log's end that holds once the
+ * mark (log_mark.h) names it: with the first round after LOG_MARKER_MS, so within twice that time.
  * Everything is bounded (consensus/limits.h). Called by consensus/group, from the event loop only.
  *
  * Format. The region is a sequence of *batches*, each one write: whole blocks, starting with a struct log_batch, then its records one after the other, then
@@ -32,7 +33,9 @@
 
 #define LOG_BATCH_MAGIC DISK_LOG_MAGIC
 #define LOG_RECORD_MAGIC 0x434552444e444945ull /* "EIDNDREC" */
+#define LOG_MARK_MAGIC 0x4b52414d4e444945ull   /* "EIDNMARK" */
 #define LOG_VERSION 1u
+#define LOG_MARK_VERSION 1u
 
 struct log_batch {
     uint64_t magic;
@@ -63,6 +66,20 @@ struct log_record {
     uint64_t checksum;       /* hash64(LOG_RECORD_MAGIC, everything before) */
 };
 
+/* Outside the region (log_mark.h). */
+struct log_mark {
+    uint64_t magic;
+    uint32_t version;
+    uint32_t reserved;
+    uint64_t raft_id;
+    uint64_t number;                    /* from 1; the higher one counts */
+    uint64_t sequence;                  /* of the batch that holds the last durable entry */
+    uint64_t last_index, last_term;     /* that entry */
+    uint64_t commit_index, commit_term; /* the last one up to there that was known committed */
+    uint64_t checksum;                  /* hash64(LOG_MARK_MAGIC, everything before) */
+};
+
+static_assert(sizeof(struct log_mark) == 80, "log mark layout");
 static_assert(sizeof(struct log_batch) == 80, "log batch layout");
 static_assert(sizeof(struct log_record) == 128, "log record layout");
 
@@ -90,6 +107,11 @@ MUST_CHECK enum status log_open(struct log *log, uint64_t offset, uint64_t bytes
 MUST_CHECK enum status log_open_first(struct log *log, uint64_t offset, uint64_t bytes,
                                       uint64_t raft_id, uint64_t index, uint64_t term,
                                       char reason[REASON_BYTES_MAX]);
+/* Is the only fault that log_open found that the log ends before its mark? Then its entries can be
+ * read, but it must not be written. */
+bool log_is_cut(const struct log *log);
+/* The newest mark, also if log_open found the log bad; zeros: there is none. */
+const struct log_mark *log_newest_mark(const struct log *log);
 /* A flush that was submitted after log_open has completed. */
 void log_recovered_durable(struct log *log);
 
@@ -105,6 +127,9 @@ uint32_t log_body_bytes(const struct log *log, uint64_t index);
 uint32_t log_body_bytes_from(const struct log *log, uint64_t index);
 bool log_ends_within_epoch(const struct log *log); /* the last entry is in memory, and a part follows */
 uint64_t log_persisted(const struct log *log);   /* all entries up to here are durable */
+/* The highest index known to be committed: the checkpoint's at least, the last entry's at most. A
+ * restart keeps what the mark had. log_term_of knows its term. */
+uint64_t log_known_commit(const struct log *log);
 uint64_t log_used_bytes(const struct log *log);  /* of the region */
 uint64_t log_bytes_from(const struct log *log, uint64_t index); /* ... from the write that holds this entry on; 0: it is in none yet, or behind the last */
 uint64_t log_region_bytes(const struct log *log);
@@ -128,6 +153,8 @@ bool log_room_for_all(const struct log *log, uint32_t entries, size_t bytes);
  * FULL: memory or index is exhausted (log_room would have said so); nothing was appended. */
 MUST_CHECK enum status log_append(struct log *log, uint64_t index, uint64_t term, enum log_type type, const struct group_entry *entry, const void *body,
                                   uint32_t body_bytes);
+/* The entries that the log now has up to `index` are committed. The next mark stores that. O(1). */
+void log_note_commit(struct log *log, uint64_t index);
 /* Entries up to `index` are needed no more: a durable checkpoint covers them. */
 void log_cut(struct log *log, uint64_t index);
 /* Forget all entries: a snapshot up to (index, term) takes their place. */

@@ -3,6 +3,7 @@
 #define EIDOLON_CONSENSUS_LOG_INTERNAL_H
 
 #include "consensus/log.h"
+#include "consensus/log_mark.h"
 #include "consensus/log_parity.h"
 
 /* What is read at once: the entry that is asked for and those behind it. A request costs as much as
@@ -48,6 +49,7 @@ struct log {
     uint64_t last;
     uint64_t staged;        /* last entry in a submitted batch */
     uint64_t persisted;
+    uint64_t commit;        /* known committed; at most `last`, and maybe below the base */
     uint64_t resident_first; /* entries from here on have their body in memory */
     uint64_t memory_head;
     uint64_t unpersisted_bytes; /* of memory, held by entries that cannot be evicted */
@@ -67,6 +69,8 @@ struct log {
     struct block_request requests[LOG_BATCHES_MAX];
     struct block_request flush;
     struct log_parity parity;
+    struct log_marking marking;
+    bool is_cut;
     uint64_t retry_ns;      /* the device's queue was full, or the ring had no room; 0: no */
     uint64_t quiet_since_ns;
     uint64_t written_bytes; /* handed to the disk since creation */

@@ -51,16 +51,18 @@ static void make_ready(struct log_parity *parity)
     }
 }
 
-void log_parity_begin_round(struct log *log, bool has_marker, uint64_t now_ns)
+bool log_parity_begin_round(struct log *log, bool has_marker, uint64_t now_ns)
 {
     struct log_parity *parity = &log->parity;
-    if (has_marker || (parity->due_ns != 0 && now_ns >= parity->due_ns)) {
+    const bool is_due = has_marker || (parity->due_ns != 0 && now_ns >= parity->due_ns);
+    if (is_due) {
         make_ready(parity);
         parity->due_ns = 0;
     }
     if (!has_marker && parity->due_ns == 0) {
         parity->due_ns = now_ns + LOG_MARKER_MS * 1000000ull;
     }
+    return is_due;
 }
 
 void log_parity_add(struct log *log, const struct log_batch *batch, uint32_t block)

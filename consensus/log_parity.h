@@ -36,8 +36,8 @@ struct log_parity {
 /* False: no memory. */
 MUST_CHECK bool log_parity_create(struct log *log);
 void log_parity_clear(struct log *log);
-/* A round begins, so all earlier batches are durable. */
-void log_parity_begin_round(struct log *log, bool has_marker, uint64_t now_ns);
+/* A round begins, so all earlier batches are durable. True: their parity goes with it. */
+bool log_parity_begin_round(struct log *log, bool has_marker, uint64_t now_ns);
 /* The next batch, with all its blocks, which was staged or recovered at `block` of the region. */
 void log_parity_add(struct log *log, const struct log_batch *batch, uint32_t block);
 /* This round's parity write, with `done` unset, or NULL. */

@@ -7,7 +7,8 @@
  *    in its place (behind the one before it, or at the region's start) is corruption, and so is a
  *    first one that the checkpoint does not reach. If parity repairs a missing one, begin again.
  * 3  From there on forward along `previous` as far as batches are whole and in place: the tail that
- *    was written but not known to be flushed. The rest is torn: cut it.
+ *    was written but not known to be flushed. The rest is torn: cut it. If the mark
+ *    names a later batch, the end is not torn but lost, unless parity repairs that batch.
  * 4  Play the records of that chain in order, with truncations; keep what is behind the checkpoint,
  *    and write the tail again. A batch whose numbers do not follow from those before it is
  *    corruption: so what is accepted once can be continued, and is accepted again. */
@@ -37,7 +38,7 @@ struct recovery {
     uint64_t flushed, live, sequence_max;
     bool disagrees; /* the log, as far as it was played, has another entry at the checkpoint */
     uint64_t read_from, read_bytes; /* of the region, as it stands in log->batches for step 4 */
-    uint64_t missing;               /* the sequence that step 2 did not find; 0: none */
+    uint64_t missing;               /* the sequence that step 2 or 3 did not find; 0: none */
     bool has_unreadable;
     char *reason;
 };
@@ -284,8 +285,9 @@ static enum status link_flushed(struct recovery *recovery, uint64_t checkpoint, 
     }
 }
 
-/* Step 3. Two batches may follow the same one: the older was behind a torn tail that a former start cut off. */
-static void follow_tail(struct recovery *recovery, uint32_t tip)
+/* Step 3. Two batches may follow the same one: the older was behind a torn tail that a former start cut off.
+ * Returns the last sequence. */
+static uint64_t follow_tail(struct recovery *recovery, uint32_t tip)
 {
     struct found *found = recovery->found;
     for (;;) {
@@ -297,7 +299,7 @@ static void follow_tail(struct recovery *recovery, uint32_t tip)
         }
         found[tip].chain = next;
         if (next == NONE) {
-            return;
+            return found[tip].sequence;
         }
         tip = next;
     }
@@ -436,9 +438,8 @@ static enum status play_chain(struct recovery *recovery, uint32_t first)
     return STATUS_OK;
 }
 
-/* Steps 1 and 2. */
-static enum status find_chain(struct recovery *recovery, bool none_expected, uint32_t *first,
-                              uint32_t *tip)
+/* Steps 1 to 3. OK with recovery->missing: the chain ends before the mark. */
+static enum status find_chain(struct recovery *recovery, bool none_expected, uint32_t *first)
 {
     enum status status = find_batches(recovery, none_expected);
     if (status != STATUS_OK) {
@@ -450,9 +451,20 @@ static enum status find_chain(struct recovery *recovery, bool none_expected, uin
         return STATUS_CORRUPT;
     }
     sort_found(recovery->found, recovery->count);
+    uint32_t tip = NONE;
     status = check_sequences(recovery);
-    return status == STATUS_OK ? link_flushed(recovery, recovery->log->base_index, first, tip)
-                               : status;
+    if (status == STATUS_OK) {
+        status = link_flushed(recovery, recovery->log->base_index, first, &tip);
+    }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    const uint64_t end = *first == NONE ? 0 : follow_tail(recovery, tip);
+    /* Step 2 has judged all up to `flushed`. */
+    if (log_mark_is_beyond(recovery->log, end > recovery->flushed ? end : recovery->flushed)) {
+        recovery->missing = log_newest_mark(recovery->log)->sequence;
+    }
+    return STATUS_OK;
 }
 
 static bool may_hide_batch(struct log *log, uint64_t from)
@@ -476,6 +488,24 @@ static enum status check_end(struct recovery *recovery)
     return STATUS_OK;
 }
 
+/* A release without marks may have replaced the committed entry since. */
+static enum status check_mark(struct recovery *recovery)
+{
+    struct log *log = recovery->log;
+    const struct log_mark *mark = log_newest_mark(log);
+    if (mark->commit_term != 0 && log_term_of(log, mark->commit_index) == mark->commit_term) {
+        log_note_commit(log, mark->commit_index);
+    }
+    log->is_cut = recovery->missing != 0;
+    if (log->is_cut) {
+        snprintf(recovery->reason, REASON_BYTES_MAX,
+                 "the log has lost its end: it stops at entry %llu, but had stored entry %llu",
+                 (unsigned long long)log->last, (unsigned long long)mark->last_index);
+        return STATUS_CORRUPT;
+    }
+    return STATUS_OK;
+}
+
 static enum status recover(struct log *log, uint64_t offset, uint64_t bytes, uint64_t raft_id,
                            uint64_t index, uint64_t term, bool none_expected,
                            char reason[REASON_BYTES_MAX])
@@ -490,33 +520,35 @@ static enum status recover(struct log *log, uint64_t offset, uint64_t bytes, uin
     log->region_bytes = bytes;
     log->raft_id = raft_id;
     log->head = 0;
-    log->failed = false;
+    log->failed = log->is_cut = false;
     log->read_bytes = 0;
     log->flushed_sequence = log->announced_sequence = log->previous_sequence = 0;
     log->next_sequence = 1;
     log_restart(log, index, term);
 
     log_parity_clear(log);
+    log_mark_read(log); /* first: the command may read a disk whose node is writing */
     struct recovery recovery;
-    uint32_t first = NONE, tip = NONE, repairs = 0;
+    uint32_t first = NONE, repairs = 0;
     enum status status;
     do {
         recovery = (struct recovery){.log = log, .found = (void *)log->memory, .reason = reason};
-        status = find_chain(&recovery, none_expected, &first, &tip);
-    } while (status == STATUS_CORRUPT && recovery.missing != 0 &&
-             repairs++ < DISK_PARITY_SEGMENTS &&
+        status = find_chain(&recovery, none_expected, &first);
+    } while (recovery.missing != 0 && repairs++ < DISK_PARITY_SEGMENTS &&
              log_parity_repair(log, recovery.missing) == STATUS_OK);
     if (status != STATUS_OK) {
         return status;
     }
     log->restarted = false;
-    log->next_sequence = recovery.sequence_max + 1;
+    const uint64_t marked = log_newest_mark(log)->sequence;
+    log->next_sequence = (recovery.sequence_max > marked ? recovery.sequence_max : marked) + 1;
     if (first == NONE) {
-        return none_expected ? STATUS_OK : check_end(&recovery);
+        status = none_expected ? STATUS_OK : check_end(&recovery);
+        return status == STATUS_OK ? check_mark(&recovery) : status;
     }
-    follow_tail(&recovery, tip);
     status = play_chain(&recovery, first);
     status = status == STATUS_OK ? check_end(&recovery) : status;
+    status = status == STATUS_OK ? check_mark(&recovery) : status;
     if (status != STATUS_OK) {
         return status;
     }

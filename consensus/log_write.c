@@ -176,9 +176,19 @@ static void submit_parity(struct log *log)
     }
 }
 
+/* If the device's queue is full, it goes with the next parity. */
+static void submit_mark(struct log *log)
+{
+    if (log_mark_is_behind(log) && log_mark_submit(log, write_done)) {
+        log->outstanding++;
+        log->written_bytes += LOG_BLOCK;
+    }
+}
+
 static bool marker_due(const struct log *log)
 {
-    return (log->record_sequence > log->announced_sequence || log->restarted) && log->last == log->persisted;
+    return log->last == log->persisted && (log->record_sequence > log->announced_sequence ||
+                                           log->restarted || log_mark_is_behind(log));
 }
 
 /* An epoch's commit waits for its last part, so a round for the first ones would cost it a second
@@ -200,9 +210,8 @@ static void begin_round(struct log *log, uint64_t now)
 {
     unsigned count = 0;
     bool marker = marker_due(log) && now >= log->quiet_since_ns + LOG_MARKER_MS * 1000000ull;
-    if (marker || log->staged < log->last) {
-        log_parity_begin_round(log, marker, now);
-    }
+    const bool has_mark =
+        (marker || log->staged < log->last) && log_parity_begin_round(log, marker, now);
     while (count < LOG_BATCHES_MAX && (log->staged < log->last || (marker && count == 0))) {
         if (!stage_batch(log, count)) {
             break;
@@ -220,6 +229,9 @@ static void begin_round(struct log *log, uint64_t now)
     log->round_last = log->staged;
     submit_writes(log, count);
     submit_parity(log);
+    if (has_mark) {
+        submit_mark(log);
+    }
 }
 
 void log_tick(struct log *log, bool hold)

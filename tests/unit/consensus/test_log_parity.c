@@ -90,7 +90,8 @@ static void test_log_that_never_goes_quiet_has_parity_at_little_cost(void **stat
         write_batches(1, 100);
         bench->fake.now_ns += 2 * MS;
     }
-    assert_true(log_written_bytes(bench->log) <= (last - 1) * LOG_BLOCK + sizeof(struct log_run));
+    const uint64_t beside = sizeof(struct log_run) + LOG_BLOCK; /* one parity, one mark */
+    assert_true(log_written_bytes(bench->log) <= (last - 1) * LOG_BLOCK + beside);
     wipe_block(place_of(bench, 50));
     assert_restarts_whole();
 }

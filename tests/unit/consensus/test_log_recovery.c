@@ -272,7 +272,8 @@ static void test_log_of_many_small_writes_is_read_back_by_few_reads(void **state
     go_quiet(bench);
     uint64_t region = REGION_BYTES / MACHINE_REQUEST_BYTES_MAX, reads = bench->fake.disk.reads;
     assert_int_equal(restart(bench), STATUS_OK);
-    assert_in_range(bench->fake.disk.reads - reads, region, region + ENTRIES / ENTRIES_A_READ + 2);
+    assert_in_range(bench->fake.disk.reads - reads - LOG_MARK_BLOCKS, region,
+                    region + ENTRIES / ENTRIES_A_READ + 2);
     reads = bench->fake.disk.reads;
     for (uint64_t index = 2; index < 2 + ENTRIES; index++) {
         assert_entry(bench, index, 1);
@@ -304,10 +305,12 @@ static void test_log_that_was_never_written_is_not_read_whole(void **state)
     struct bench *bench = bench_make(10);
     uint64_t reads = bench->fake.disk.reads;
     assert_int_equal(open_first(bench), STATUS_OK);
-    assert_int_equal(bench->fake.disk.reads - reads, (1 << 20) / MACHINE_REQUEST_BYTES_MAX);
+    assert_int_equal(bench->fake.disk.reads - reads,
+                     LOG_MARK_BLOCKS + (1 << 20) / MACHINE_REQUEST_BYTES_MAX);
     reads = bench->fake.disk.reads;
     assert_int_equal(reopen(bench), STATUS_OK);
-    assert_int_equal(bench->fake.disk.reads - reads, REGION_BYTES / MACHINE_REQUEST_BYTES_MAX);
+    assert_int_equal(bench->fake.disk.reads - reads,
+                     LOG_MARK_BLOCKS + REGION_BYTES / MACHINE_REQUEST_BYTES_MAX);
     bench_free(bench);
 }
 
