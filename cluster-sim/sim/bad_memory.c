@@ -74,11 +74,6 @@ static void lose_dirty_bits(struct sim *sim)
     }
 }
 
-void sim_bad_memory_prepare(struct sim *sim)
-{
-    sim->has_hot_pages = true;
-}
-
 void sim_bad_memory_run(struct sim *sim)
 {
     script_await_health(sim);

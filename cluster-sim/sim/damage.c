@@ -74,10 +74,11 @@ static bool may_damage(struct sim *sim, const struct sim_node *victim)
     return damaged <= (sim->node_count - 1) / 2;
 }
 
-/* Do the undamaged agree on a term, which has a leader, and have committed up to the last index of `victim`? */
+/* Do the undamaged agree on a term, which has a leader, and have committed up to the last index of `victim`? Or all of the leader's
+ * log, if that is shorter: it may not grow without `victim`, as a first boot waits for all nodes. */
 static bool others_have_all(struct sim *sim, const struct sim_node *victim)
 {
-    uint64_t term = 0, leader_term = 0;
+    uint64_t term = 0, leader_term = 0, leader_last = 0, committed = UINT64_MAX;
     FOR_EACH_NODE (i, sim_members(sim)) {
         const struct sim_node *node = &sim->nodes[i];
         bool serving = node != victim && sim_serving(node);
@@ -91,13 +92,19 @@ static bool others_have_all(struct sim *sim, const struct sim_node *victim)
         group_facts(node->node->group, &facts);
         if (facts.role == GROUP_LEADER && facts.term > leader_term) {
             leader_term = facts.term;
+            leader_last = facts.last_index;
         }
-        if (!node->damaged && ((term != 0 && facts.term != term) || facts.commit_index < victim->known_last_index)) {
+        if (node->damaged) {
+            continue;
+        }
+        if (term != 0 && facts.term != term) {
             return false;
         }
-        term = node->damaged ? term : facts.term;
+        term = facts.term;
+        committed = facts.commit_index < committed ? facts.commit_index : committed;
     }
-    return term != 0 && leader_term == term;
+    return term != 0 && leader_term == term &&
+           (committed >= victim->known_last_index || committed >= leader_last);
 }
 
 static void return_event(struct sim *sim, void *context, uint64_t life)

@@ -31,6 +31,7 @@ static const struct scenario {
     void (*prepare)(struct sim *sim); /* see struct sim */
 } scenarios[] = {
     {.name = "mix", .faults = "all"},
+    {.name = "abi-1", .faults = "all", .prepare = sim_oldest_abi_prepare},
     {.name = "lost-disks", .faults = "crash,disk-loss,loss,move,cut", .interval_ms = 2500, .pause_ms = 1500},
     {.name = "power", .faults = "power,crash,loss", .interval_ms = 3000, .pause_ms = 300},
     {.name = "one-way", .faults = "one-way,flap,freeze,loss", .interval_ms = 800, .pause_ms = 1500},
@@ -95,7 +96,7 @@ static const struct scenario {
     {.name = "bad-reads", .faults = "none", .pause_ms = 2000, .moments = true,
      .script = sim_bad_reads_run, .prepare = sim_spread_rot_prepare},
     {.name = "bad-memory", .faults = "none", .pause_ms = 2000, .programs = true,
-     .script = sim_bad_memory_run, .prepare = sim_bad_memory_prepare},
+     .script = sim_bad_memory_run},
     {.name = "less-ram", .faults = "none", .pause_ms = 2000, .programs = true,
      .script = sim_less_ram_run, .prepare = sim_less_ram_prepare},
     {.name = "sizes", .faults = "none", .pause_ms = 2000, .moments = true, .script = sim_sizes_run, .prepare = sim_sizes_prepare},

@@ -290,7 +290,7 @@ struct sim {
     bool has_steady_disks;           /* no request is slow by chance, which could move the world */
     bool heavy;                      /* requests change much memory */
     bool defects;                    /* with `programs`: the world now and then damages itself, and has its open epoch undone */
-    bool has_hot_pages;              /* the world has the ABI that allows them */
+    bool has_oldest_abi;             /* a stored world of ABI 1, whose epochs end by other rules */
     bool programs;                   /* the world's memory is used through address spaces, as programs beside its own code do */
     bool moments;                    /* moments are kept, and gone back to */
     bool discards;                   /* the disks take discards, and the retention changes */
@@ -453,6 +453,7 @@ struct sim_state {
     uint64_t last_previous[SIM_CLIENTS];
     uint64_t keys[SIM_KEYS];         /* the sequence that wrote each key last */
 };
+void sim_oldest_abi_prepare(struct sim *sim);
 const uint8_t *sim_world_elf(const struct sim *sim);
 size_t sim_world_elf_bytes(void);
 void sim_world_attach(struct sim_node *node);

@@ -37,12 +37,14 @@ static const uint8_t elf_of_version_2[2 * 4096] = {
     [268] = 'E', 'i', 'd', 'o', 'l', 'o', 'n', 0, ABI_VERSION_PROGRAMS,
 };
 
+void sim_oldest_abi_prepare(struct sim *sim)
+{
+    sim->has_oldest_abi = true;
+}
+
 const uint8_t *sim_world_elf(const struct sim *sim)
 {
-    const bool has_threads = sim->parallel.thread_pages != 0;
-    return sim->defects || sim->paging.small_pools || has_threads || sim->has_hot_pages
-               ? elf_of_version_2
-               : elf_of_version_1;
+    return sim->has_oldest_abi ? elf_of_version_1 : elf_of_version_2;
 }
 
 size_t sim_world_elf_bytes(void)
