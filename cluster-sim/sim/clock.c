@@ -115,27 +115,10 @@ static uint64_t read_off(struct sim_node *node)
     return status == STATUS_OK ? info.off_ns : 0;
 }
 
-/* Of two hardware clocks that differ, a new world takes the earlier one. The step that corrects it
- * counts as time off, like every step (replicate/world/world_clock.h). */
-static void note_first_wall_clock(struct sim_node *node)
-{
-    struct world_facts facts;
-    struct world_time time;
-    world_facts(node->node->world, &facts);
-    world_time(node->node->world, node_now_ns(node->node), &time);
-    const int64_t late_ns = (int64_t)(start_ns + node->sim->now_ns - time.wall_ns);
-    if (facts.committed == 0 && time.wall_ns >= CLOCK_REAL_NS_MIN) {
-        node->sim->first_late_ns = late_ns > (int64_t)(SET_EXACT_MS * SIM_MS) ? late_ns : 0;
-    }
-}
-
 void sim_clock_turn(struct sim_node *node)
 {
     bool hosted = node->clock_hosts;
     node->clock_hosts = world_hosting(node->node->world);
-    if (node->clock_hosts && !hosted) {
-        note_first_wall_clock(node);
-    }
     if (node->clock_hosts && !hosted && node->node->world->clock_guessed) {
         node->sim->clock_guesses++;
         sim_note(node->sim, node->number, "nobody knows what the clocks of the world showed");
@@ -177,31 +160,41 @@ void sim_clock_read(struct sim_node *node, struct sim_times *last)
         .true_ns = node->sim->now_ns,
         .guesses = node->sim->clock_guesses,
         .born_ns = last->born_ns,
+        .first_wall_ns = last->first_wall_ns,
     };
+    if (now.wall_ns < CLOCK_REAL_NS_MIN) {
+        sim_fail(node->sim, SIM_EXIT_INVARIANT + SIM_TIME,
+                 "TIME node %u: the world runs before its wall clock is set", node->number);
+    }
     if (last->true_ns != 0) {
         compare(node, last, &now);
     } else {
         now.born_ns = (int64_t)(now.true_ns - now.clock_ns);
+        now.first_wall_ns = now.wall_ns - now.clock_ns - now.off_ns;
     }
     *last = now;
 }
 
+/* Time counts from the wall clock's first value. A first boot can come late, and of two hardware
+ * clocks it takes the earlier one; the step that corrects that counts as time off. */
 void sim_check_clocks(struct sim *sim)
 {
     struct sim_node *host = sim_host(sim);
-    if (host == NULL) {
+    struct sim_state state;
+    if (host == NULL || !sim_world_state(host, &state)) {
         return;
     }
     int64_t wrong_ns = (int64_t)(call(host, ABI_CALL_WALL_CLOCK) - start_ns - sim->now_ns);
-    int64_t lacks_ns = (int64_t)(sim->now_ns - call(host, ABI_CALL_CLOCK) - read_off(host));
-    lacks_ns += sim->first_late_ns;
+    const uint64_t age_ns = start_ns + sim->now_ns - state.times.first_wall_ns;
+    int64_t lacks_ns = (int64_t)(age_ns - call(host, ABI_CALL_CLOCK) - read_off(host));
     int64_t allowed_ns = (int64_t)(SET_EXACT_MS * SIM_MS + sim->strayed_ns);
     if (llabs(wrong_ns) > allowed_ns) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_TIME,
                  "TIME node %u: after all faults healed the wall clock is ahead by %.3f ms",
                  host->number, (double)wrong_ns / 1e6);
     }
-    if (llabs(lacks_ns) > allowed_ns * (int64_t)(sim->clock_guesses + 1)) {
+    if (state.times.true_ns != 0 &&
+        llabs(lacks_ns) > allowed_ns * (int64_t)(sim->clock_guesses + 1)) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_TIME,
                  "TIME node %u: %.3f ms are neither in the world's clock nor in what it lacks",
                  host->number, (double)lacks_ns / 1e6);

@@ -341,7 +341,6 @@ struct sim {
     size_t strayed_count;
     uint64_t strayed_ns, strayed_at_ns; /* the same until now */
     uint64_t clock_guesses;          /* resumes at which no node knew what the world's clocks showed */
-    int64_t first_late_ns;           /* a wrong hardware clock set the new world's so far back */
     char *lines[SIM_TRACE_LINES];
     unsigned line_next;
     int failed;                      /* exit code; 0: none yet */
@@ -443,6 +442,7 @@ struct sim_times {
     uint64_t clock_ns, wall_ns, off_ns, true_ns; /* true_ns 0: nothing was read yet */
     uint64_t guesses;                /* of the simulation, so far */
     int64_t born_ns;                 /* what the onlooker's clock showed when the world's began */
+    uint64_t first_wall_ns;          /* what the world's wall clock showed then */
 };
 /* What the program keeps at the base of its heap. */
 struct sim_state {

@@ -63,6 +63,11 @@ static bool all_serve(void *context, uint32_t abi)
     return abi < ABI_VERSION_PROGRAMS || (node_capabilities(context) & needed) != 0;
 }
 
+static bool first_time(void *context, uint64_t *wall_ns)
+{
+    return node_clock_first_time(context, wall_ns);
+}
+
 static const struct moment_list *moments(void *context)
 {
     const struct node *node = context;
@@ -276,7 +281,7 @@ static enum status create_parts(struct node *node)
         .keys = &node->keys,
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
                 .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event,
-                .outage_event = outage_event, .has_majority = has_majority,
+                .outage_event = outage_event, .has_majority = has_majority, .first_time = first_time,
                 .epoch_pages = epoch_pages, .may_change = may_change, .round_trip_ns = round_trip_ns},
         .source = repair_source(node),
     };

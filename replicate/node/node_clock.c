@@ -123,9 +123,22 @@ void node_time_told(struct node *node, const struct machine_time *time)
     clock->server_heard_ns = time->answered_ns;
 }
 
+/* Have most voters lately reported their time, or that they have none? */
+static bool most_are_heard(const struct node *node, uint64_t now_ns)
+{
+    const struct clocks *clocks = &node->clock.clocks;
+    unsigned heard = 0;
+    FOR_EACH_NODE (voter, node_voters(node)) {
+        heard += voter == node->boot->node_number ||
+                 (clocks->peers[voter].notes > 0 &&
+                  now_ns - clocks->peers[voter].told_ns <= (uint64_t)CLOCK_SILENT_MS * MS);
+    }
+    return heard >= node_quorum(node);
+}
+
 /* Where the wall clock should be. Most nodes must agree that it is wrong, as one alone may be days
- * off, and no clock can be set back. But a wall clock that was never set, or a node that has not heard
- * most of them since its start, and waited for them, takes what it gets. */
+ * off, and no clock can be set back. If most are heard but too few of them have a time, those few
+ * count: at once for a wall clock that was never set, else after a wait at the node's start. */
 static bool real_time(struct node *node, const struct world_time *time, uint64_t now_ns,
                       uint64_t *out)
 {
@@ -137,8 +150,16 @@ static bool real_time(struct node *node, const struct world_time *time, uint64_t
     /* Counted, as a counter that jumped would say that it has waited long. */
     uint32_t waited_ms = clock->tells * CLOCK_REPORT_MS;
     bool alone = !clock->agreed && waited_ms > CLOCK_SILENT_MS;
-    return (alone || time->wall_ns < CLOCK_REAL_NS_MIN) &&
+    return (alone || time->wall_ns < CLOCK_REAL_NS_MIN) && most_are_heard(node, now_ns) &&
            clocks_real(&clock->clocks, 0, time->wall_ns, now_ns, out);
+}
+
+bool node_clock_first_time(struct node *node, uint64_t *wall_ns)
+{
+    const uint64_t now_ns = node_now_ns(node);
+    note_own(node, now_ns);
+    return real_time(node, &(struct world_time){0}, now_ns, wall_ns) ||
+           most_are_heard(node, now_ns);
 }
 
 void node_clock_steer(struct node *node)

@@ -282,6 +282,8 @@ void node_clock_tick(struct node *node);
 bool node_clock_use_server(struct node *node, const uint8_t address[4], uint16_t port);
 /* Where this node has its real time from. */
 enum clock_source node_clock_source(const struct node *node);
+/* As world_ops.first_time. */
+bool node_clock_first_time(struct node *node, uint64_t *wall_ns);
 /* The world learns what real time is now. */
 void node_clock_steer(struct node *node);
 /* This node's own time of day, whatever others say; 0: it has none. */

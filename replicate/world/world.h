@@ -47,6 +47,9 @@ struct world_ops {
     image_before_change_fn *before_change;
     /* Could every node of the cluster take over a world that speaks this ABI? One is born only then. NULL: each could. */
     bool (*all_serve)(void *context, uint32_t abi);
+    /* The time for a new world's wall clock; unchanged if no node has one. False: most nodes have
+     * not reported theirs yet, and the first boot waits. NULL: the clock is set later. */
+    bool (*first_time)(void *context, uint64_t *wall_ns);
     /* The cluster's moments, as of the last applied entry; borrowed for the call. NULL: it has none. */
     const struct moment_list *(*moments)(void *context);
     /* Log the world's report of a defect: printable ASCII, borrowed. NULL: nobody does. */

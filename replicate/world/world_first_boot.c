@@ -143,7 +143,7 @@ static void fill_info(const struct world *world, struct abi_info *info)
     world_tell_surroundings(world, info);
 }
 
-static void bear(struct world *world, uint32_t abi)
+static void bear(struct world *world, uint32_t abi, uint64_t wall_ns)
 {
     struct world_record *record = &world->record;
     uint64_t entry = 0, end = 0;
@@ -159,7 +159,7 @@ static void bear(struct world *world, uint32_t abi)
     world->progress_written = world->console_progress_written = 0;
     world->receive_produced = 0;
     uint64_t now_ns = world->machine->now_ns(world->machine->context);
-    world_clock_set(&world->clock, now_ns, 1, world_wall_clock_ns(world), world->committed);
+    world_clock_set(&world->clock, now_ns, 1, wall_ns, world->committed);
     gate_resume(world->gate, 0, 0);
     bool loaded = abi <= ABI_VERSION && (abi != ABI_VERSION_OLDEST || record->memory_bytes <= ABI_WORLD_BYTES_MAX_OLDEST) && world_rules_add_fixed_segments(record) && load_elf(world, &entry, &end);
     struct abi_info info;
@@ -178,7 +178,7 @@ static void bear(struct world *world, uint32_t abi)
 }
 
 /* Why no world is born here now; NULL: one is. */
-static const char *find_obstacle(const struct world *world, uint32_t abi)
+static const char *find_obstacle(const struct world *world, uint32_t abi, uint64_t *wall_ns)
 {
     if (world->machine->world_elf_bytes == 0) {
         return world->boot->world_program == BOOT_WORLD_PYTHON
@@ -188,6 +188,10 @@ static const char *find_obstacle(const struct world *world, uint32_t abi)
     if (abi != ABI_VERSION_OLDEST && world->ops.all_serve != NULL && !world->ops.all_serve(world->ops.context, abi)) {
         return "it is born as soon as all nodes are there, each with a processor and a release that can run programs";
     }
+    if (*wall_ns < CLOCK_REAL_NS_MIN && world->ops.first_time != NULL &&
+        !world->ops.first_time(world->ops.context, wall_ns)) {
+        return "it boots as soon as most nodes have reported their time";
+    }
     return NULL;
 }
 
@@ -195,9 +199,10 @@ void world_try_birth(struct world *world)
 {
     uint32_t abi = elf_abi(world->machine);
     abi = abi == ABI_VERSION_PROGRAMS ? boot_config_abi(world->boot) : abi;
-    const char *obstacle = find_obstacle(world, abi);
+    uint64_t wall_ns = world_wall_clock_ns(world); /* it runs on through a cold reboot */
+    const char *obstacle = find_obstacle(world, abi, &wall_ns);
     if (obstacle == NULL) {
-        bear(world, abi);
+        bear(world, abi, wall_ns);
     } else if (obstacle != world->unborn_reason) {
         machine_log(world->machine, LOG_WARNING, "no world is born yet: %s", obstacle);
     }

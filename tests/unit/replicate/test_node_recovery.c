@@ -65,7 +65,7 @@ static void power_cycle(void)
 }
 
 /* Each has a time server, which is silent until server_answers. */
-static int set_up(void **state)
+static int set_up_off(void **state)
 {
     (void)state;
     hardware_ahead_ns = 0;
@@ -78,6 +78,12 @@ static int set_up(void **state)
         machine->time_server = use_server;
         nodes->node[number].boot.time_server_port[0] = 123;
     }
+    return 0;
+}
+
+static int set_up(void **state)
+{
+    set_up_off(state);
     power_cycle();
     return 0;
 }
@@ -141,6 +147,78 @@ static void fail_over(void)
     settle();
     nodes_power_on(leader);
     settle();
+}
+
+static uint64_t read_wrong_hardware(void *context)
+{
+    return read_hardware(context) + 94 * DAY_NS;
+}
+
+static uint64_t read_no_hardware(void *context)
+{
+    (void)context;
+    return 0;
+}
+
+static bool has_leader(const struct nodes *all)
+{
+    return all->node[1].node->leading || all->node[2].node->leading;
+}
+
+static bool has_booted(const struct nodes *all)
+{
+    (void)all;
+    return nodes_host(nodes) != NULL &&
+           nodes_host(nodes)->node->world->record.life == WORLD_LIFE_RUNNING;
+}
+
+/* The first boot waits for node 3. Returns the leader. */
+static struct nodes_node *start_two(void)
+{
+    nodes_use_programs_abi(nodes);
+    nodes_power_on(&nodes->node[1]);
+    nodes_power_on(&nodes->node[2]);
+    assert_true(nodes_run(nodes, TURNS, has_leader));
+    return &nodes->node[node_leader(nodes->node[1].node)];
+}
+
+static void test_late_first_boot_has_the_time_from_its_start(void **state)
+{
+    (void)state;
+    (void)start_two();
+    nodes_power_on(&nodes->node[3]);
+    assert_true(nodes_run(nodes, TURNS, has_booted));
+    assert_ahead(0);
+}
+
+static void test_first_boot_waits_for_the_time_of_a_majority(void **state)
+{
+    (void)state;
+    struct nodes_node *leader = start_two();
+    leader->fake.machine.wall_clock_ns = read_wrong_hardware;
+    pass_ms(HARDWARE_READ_MS);
+    nodes_power_on(&nodes->node[3]);
+    for (unsigned turn = 0; turn < 4 * CLOCK_REPORT_MS; turn++) { /* no time note counts */
+        FOR_EACH_NODE (peer, node_peers(leader->node)) {
+            clocks_forget(&leader->node->clock.clocks, peer);
+        }
+        nodes_turn(nodes);
+    }
+    assert_false(has_booted(nodes));
+    settle();
+    assert_ahead(0);
+}
+
+static void test_first_boot_does_not_wait_for_nodes_without_a_clock(void **state)
+{
+    (void)state;
+    for (unsigned number = 1; number <= nodes->count; number++) {
+        nodes->node[number].fake.machine.wall_clock_ns = read_no_hardware;
+    }
+    power_cycle();
+    assert_true(has_booted(nodes));
+    server_answers(0);
+    assert_ahead(0);
 }
 
 static void test_wall_clock_refusal_outlasts_the_restart_of_every_node(void **state)
@@ -249,7 +327,11 @@ static void test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off(
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define FIRST_BOOT(name) cmocka_unit_test_setup_teardown(name, set_up_off, tear_down)
     const struct CMUnitTest tests[] = {
+        FIRST_BOOT(test_late_first_boot_has_the_time_from_its_start),
+        FIRST_BOOT(test_first_boot_waits_for_the_time_of_a_majority),
+        FIRST_BOOT(test_first_boot_does_not_wait_for_nodes_without_a_clock),
         TEST(test_wall_clock_refusal_outlasts_the_restart_of_every_node),
         TEST(test_wall_clock_refuses_the_first_answer_of_a_new_server),
         TEST(test_wall_clock_counts_time_off_by_either_source),
