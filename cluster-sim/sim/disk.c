@@ -13,7 +13,6 @@
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/roster/roster_disk.h"
-#include "replicate/store/store_private.h"
 
 enum { REQUESTS_MAX = 64, SLOW_FACTOR = 100, ERROR_PERCENT = 20, HUNG_LOOK_NS = 100000000 };
 /* With small pools, some reads take long enough for checkpoints and rewinds to overtake them. */
@@ -208,10 +207,6 @@ static void complete(struct sim *sim, void *context, uint64_t argument)
         } else if (request->operation == BLOCK_WRITE && !completion->no_room) {
             /* One that fails may have been done in part: what the power cut does to it is as good a model. */
             remember(disk, request->offset, request->bytes);
-            /* A power failure may tear a substitute that replaces a block after a read error. */
-            disk->harmed |= disk->error_told && request == &node->node->store->repairs.request &&
-                            memcmp(disk->bytes + request->offset, request->buffer,
-                                   request->bytes) != 0;
             memcpy(disk->bytes + request->offset, request->buffer, request->bytes);
             mark_written(disk, request->offset, request->bytes);
             count_written(node, request);

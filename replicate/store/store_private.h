@@ -207,6 +207,7 @@ struct repairs {
         uint8_t summary[STORE_SUMMARY_BYTES];  /* of a map node; zeros: it cannot be rebuilt */
         uint32_t root_slot;                    /* then: of the last map in which a read met it */
         uint32_t rereads;                      /* that have failed */
+        bool is_unreadable;                    /* the last of them gave an error, not wrong bytes */
         uint64_t reread_ns;                    /* when the next one is due */
     } blocks[STORE_DAMAGED_MAX];
     uint32_t count;
@@ -517,6 +518,8 @@ const uint8_t *repairs_rewritten(const struct store *store,
 
 /* --- store_reread.c --- */
 void reread_schedule(const struct store *store, struct damaged_block *entry);
+/* Has the block been read again often enough to be overwritten with other bytes? */
+bool reread_confirms_damage(const struct damaged_block *entry);
 
 /* --- store_rebuild.c --- */
 bool rebuild_is_of(const struct store *store, uint32_t slot);

@@ -9,7 +9,9 @@
  *  2. That commit says that slots have leaked. So a survey frees the old subtree, or the new one if
  *     the power fails before the substitute is durable.
  *  3. A last commit flushes the substitute before any slot is freed. The old node may have been
- *     only unreadable, and a power failure would bring it back. */
+ *     only unreadable, and a power failure would bring it back.
+ *  4. A rebuild begins only after the node has been read again. A power failure can tear the
+ *     substitute, and would then destroy a node that was intact. */
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "replicate/store/store_private.h"
@@ -97,7 +99,7 @@ static enum status take_outline(struct store *store, const struct store_damage *
         return STATUS_CORRUPT;
     }
     if (!is_running(store)) {
-        if (!store_idle(store) || store->failed) {
+        if (!reread_confirms_damage(node_at_hand(store)) || !store_idle(store) || store->failed) {
             return STATUS_BUSY;
         }
         commit_open(store, JOB_REBUILD, PHASE_PULL);

@@ -26,7 +26,8 @@ struct store_damage {
 bool store_damage_next(const struct store *store, struct store_damage *out);
 bool store_damage_same(const struct store_damage *one, const struct store_damage *other);
 /* `content` is a block: the page, or a struct store_outline at its start. OK: it is taken.
- * BUSY: call again soon. STALE: it is not wanted any more. CORRUPT: it is something else. */
+ * BUSY: call again soon; a map node also waits for store_reread_step to confirm its damage.
+ * STALE: it is not wanted any more. CORRUPT: it is something else. */
 MUST_CHECK enum status store_repair(struct store *store, const struct store_damage *damage,
                                     const uint8_t *content);
 /* Read a listed block again, if one is due. Returns its slot if it has verified, and is no longer

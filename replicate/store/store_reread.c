@@ -12,6 +12,12 @@ void reread_schedule(const struct store *store, struct damaged_block *entry)
     entry->reread_ns = store_now_ns(store) + (STORE_REREAD_MS * 1000000ull << doublings);
 }
 
+/* Errors come in bursts, as when a cable is loose. Wrong bytes rarely come twice. */
+bool reread_confirms_damage(const struct damaged_block *entry)
+{
+    return entry->rereads >= (entry->is_unreadable ? STORE_REREADS : 1);
+}
+
 static enum status reread_node(struct store *store, const struct damaged_block *entry,
                                const struct disk_block_reference *reference)
 {
@@ -78,6 +84,7 @@ uint32_t store_reread_step(struct store *store)
     }
     if (status != STATUS_OK) {
         entry->rereads++;
+        entry->is_unreadable = status == STATUS_IO_ERROR;
         reread_schedule(store, entry);
         return 0;
     }

@@ -58,11 +58,25 @@ static enum status read_page(uint32_t page)
     return status;
 }
 
+/* Returns the slot that has verified meanwhile; 0: none. */
+static uint32_t reread_for(unsigned turns)
+{
+    for (unsigned turn = 0; turn < turns; turn++) {
+        const uint32_t slot = store_reread_step(bench->store);
+        if (slot != 0) {
+            return slot;
+        }
+        bench_turn(bench);
+    }
+    return 0;
+}
+
 static void damage(uint32_t level, uint32_t index)
 {
     bench_flip(bench, bench_slot(bench, level, index));
     bench_reboot(bench);
     assert_int_equal(read_page((uint32_t)(index * map_span(level))), STATUS_CORRUPT);
+    assert_int_equal(reread_for(2 * STORE_REREAD_MS), 0);
     assert_true(store_repairs_map(bench->store));
 }
 
@@ -86,6 +100,7 @@ static bool supply(unsigned turns)
         if (bench->store->repairs.count == 0) {
             return false;
         }
+        (void)store_reread_step(bench->store);
         if (store_damage_next(bench->store, &wanted)) {
             assert_int_equal(find_on_peer(&wanted, content), STATUS_OK);
             const enum status status = store_repair(bench->store, &wanted, content);
@@ -238,6 +253,43 @@ static void test_sector_that_stays_unreadable_is_served_from_its_repair(void **s
     }
 }
 
+/* The caller has all that a rebuild wants, and the fault ends after `turns`. */
+static void assert_leaf_outlasts_a_fault(bool is_error, unsigned turns)
+{
+    const uint32_t slot = bench_slot(bench, 1, LEAF);
+    const uint64_t offset = store_slot_offset(bench->store, slot);
+    uint8_t before[PAGE];
+    bench_reboot(bench);
+    memcpy(before, bench->fake.disk.current + offset, PAGE);
+    if (is_error) {
+        bench->fake.disk.read_error_at = offset;
+    } else {
+        bench_flip(bench, slot);
+    }
+    assert_int_equal(read_page(LEAF * STORE_FANOUT), STATUS_CORRUPT);
+    assert_true(supply(turns));
+    assert_int_not_equal(bench->store->job, JOB_REBUILD);
+    bench->fake.disk.read_error_at = UINT64_MAX;
+    if (!is_error) {
+        bench_flip(bench, slot);
+    }
+    assert_int_equal(reread_for(BENCH_TURNS_MAX), slot);
+    assert_memory_equal(bench->fake.disk.current + offset, before, PAGE);
+    assert_whole();
+}
+
+static void test_node_that_was_misread_once_is_not_rebuilt(void **state)
+{
+    (void)state;
+    assert_leaf_outlasts_a_fault(false, STORE_REREAD_MS / 2);
+}
+
+static void test_node_that_is_unreadable_for_a_second_is_not_rebuilt(void **state)
+{
+    (void)state;
+    assert_leaf_outlasts_a_fault(true, 1000);
+}
+
 static void test_peer_tells_a_damaged_node_from_another_version(void **state)
 {
     (void)state;
@@ -283,6 +335,8 @@ int main(void)
         TEST(test_lost_leaf_costs_its_pages_alone_until_a_peer_has_it),
         TEST(test_loss_is_remembered_over_a_restart),
         TEST(test_sector_that_stays_unreadable_is_served_from_its_repair),
+        TEST(test_node_that_was_misread_once_is_not_rebuilt),
+        TEST(test_node_that_is_unreadable_for_a_second_is_not_rebuilt),
         TEST(test_peer_tells_a_damaged_node_from_another_version),
         TEST(test_substitute_opens_only_for_its_own_reference_and_place),
     };
