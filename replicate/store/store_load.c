@@ -160,6 +160,21 @@ enum status store_moment_verify(struct store *store)
     return STATUS_CORRUPT;
 }
 
+enum status store_moment_verify_page(struct store *store, uint32_t page)
+{
+    struct page_sums sums;
+    CHECK(store->phase == PHASE_LOADED);
+    const enum status status = pages_read(store, &store->work.tree, page, 0, store->scratch, &sums);
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
+        return STATUS_OK;
+    }
+    if (status == STATUS_BUSY || store_repairs(store, page)) {
+        return STATUS_BUSY;
+    }
+    commit_close(store);
+    return STATUS_CORRUPT;
+}
+
 enum status store_moment_go_back(struct store *store, const struct checkpoint *place,
                                  const struct moment_rewind *rewind)
 {

@@ -10,7 +10,8 @@
  *   KEPT    paused   submit the rewind entry             end    the undo point is durable here
  *
  * A leader that skips epochs (node_blocked.h) has no present to keep, and goes from CHECK to KEPT.
- * If it fails or the leader dies before that entry, the world continues unchanged. */
+ * Its CHECK also reads the block that it lacks, which the target may share with the checkpoint.
+ * If a rewind fails or the leader dies before its entry, the world continues unchanged. */
 #include <string.h>
 
 #include "include/event.h"
@@ -264,6 +265,9 @@ static void check_step(struct node *node)
     enum status status = store_moment_load(node->store, &keeper->request, number);
     if (status == STATUS_OK) {
         status = store_moment_verify(node->store);
+    }
+    if (status == STATUS_OK && node->blocked.skips) {
+        status = store_moment_verify_page(node->store, node->blocked.page);
     }
     if (status == STATUS_OK) {
         store_moment_unload(node->store, &keeper->request);

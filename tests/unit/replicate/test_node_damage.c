@@ -471,6 +471,19 @@ static void test_rewind_that_fails_leaves_the_log(void **state)
     assert_int_equal(reach(LOST + 1, false)[9], 7);
 }
 
+static void test_present_is_not_discarded_for_a_point_that_shares_the_lost_block(void **state)
+{
+    (void)state;
+    request("moments keep 7 shares", "kept 1");
+    settle();
+    block_the_start(LOST);
+    request("rewind 6 2 discard", "error CORRUPT");
+    assert_non_null(strstr(answer, "a block of this restore point is damaged"));
+    flip_leaves(LOST);
+    assert_true(nodes_run(nodes, TURNS, runs));
+    assert_int_equal(reach(LOST + 1, false)[9], 7);
+}
+
 static void test_power_failure_during_such_a_rewind_harms_nothing(void **state)
 {
     (void)state;
@@ -581,6 +594,8 @@ int main(void)
         OF_ONE(test_checkpoint_that_cannot_be_loaded_is_rewound),
         OF_THREE(test_checkpoint_that_cannot_be_loaded_is_rewound),
         OF_ONE(test_rewind_that_fails_leaves_the_log),
+        OF_ONE(test_present_is_not_discarded_for_a_point_that_shares_the_lost_block),
+        OF_THREE(test_present_is_not_discarded_for_a_point_that_shares_the_lost_block),
         OF_ONE(test_power_failure_during_such_a_rewind_harms_nothing),
         OF_ONE(test_present_that_cannot_be_saved_is_rewound),
         OF_THREE(test_blank_node_holds_a_leaf_as_lost_until_a_disk_returns_it),
