@@ -425,7 +425,7 @@ static enum outcome find_program(struct program *program, const char *path)
     program->name = strrchr(program->file, '/') + 1;
     size_t bytes = 0;
     for (const char *at = program->name;
-         *at != 0 && strcmp(at, ".py") != 0 && bytes < SESSION_BYTES_MAX; at++) {
+         *at != 0 && strcasecmp(at, ".py") != 0 && bytes < SESSION_BYTES_MAX; at++) {
         program->session[bytes++] =
             isalnum((unsigned char)*at) || strchr("-_.", *at) != NULL ? *at : '_';
     }
@@ -470,7 +470,7 @@ static enum outcome choose_runner(struct program *program)
         const char *end = strrchr(program->file, '.');
         program->is_linux = run_linux_is_program(program->file) &&
                             !run_linux_is_python(program->file) &&
-                            (end == NULL || strcmp(end, ".py") != 0);
+                            (end == NULL || strcasecmp(end, ".py") != 0);
         return OUTCOME_OK;
     }
     enum outcome outcome = has_system(program) && run_linux_is_python(program->file)

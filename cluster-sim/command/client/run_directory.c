@@ -26,7 +26,7 @@ bool run_is_source(const char *path, const char *name, bool directory)
         return false;
     }
     if (!directory) {
-        return bytes > 3 && strcmp(name + bytes - 3, ".py") == 0;
+        return bytes > 3 && strcasecmp(name + bytes - 3, ".py") == 0;
     }
     return snprintf(initial, sizeof initial, "%s/__init__.py", path) < (int)sizeof initial &&
            access(initial, F_OK) == 0;

@@ -64,7 +64,7 @@ static const char *find_language(const char *path)
         return NULL;
     }
     for (size_t at = 0; at < sizeof languages / sizeof languages[0]; at++) {
-        if (strcmp(end, languages[at].end) == 0) {
+        if (strcasecmp(end, languages[at].end) == 0) {
             return languages[at].program;
         }
     }
@@ -87,7 +87,7 @@ bool run_linux_is_python(const char *file)
         close(descriptor);
     }
     if (got < 2 || strncmp(begin, "#!", 2) != 0) {
-        return end != NULL && strcmp(end, ".py") == 0;
+        return end != NULL && strcasecmp(end, ".py") == 0;
     }
     begin[strcspn(begin, "\n")] = 0;
     (void)sscanf(begin, "#!%63s%63s", program, argument);
