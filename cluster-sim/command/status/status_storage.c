@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/timestamp.h"
+#include "replicate/node/disk/watch.h"
 
 enum { WAITING_PERCENT_ADVICE = 25 };
 
@@ -53,6 +54,20 @@ static void print_time_if_known(const char *label, uint64_t time_ms)
     }
 }
 
+/* Disks that are all slow alike are no fault, but explain slow replies. */
+static void print_slow_disks(const struct cluster *cluster, const struct cluster_status *status)
+{
+    uint64_t fastest_us = UINT64_MAX;
+    FOR_EACH_NODE (node, cluster->members) {
+        const uint64_t takes_us = status->nodes[node].disk_takes_us;
+        fastest_us = takes_us != 0 && takes_us < fastest_us ? takes_us : fastest_us;
+    }
+    if (fastest_us != UINT64_MAX && fastest_us / 1000 >= DISK_LAG_MS_MIN) {
+        printf("disks: all are slow; a flush takes %llu ms or more, and each reply waits for one\n",
+               (unsigned long long)fastest_us / 1000);
+    }
+}
+
 void status_print_storage(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_copies copies = status_store_copies(cluster, status);
@@ -60,6 +75,7 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
     if (status->nodes[status->host].store.has_paging) {
         print_size(cluster, &status->nodes[status->host]);
     }
+    print_slow_disks(cluster, status);
     print_scrub(cluster, status);
     print_time_if_known("last backup", status->backup_ms);
     print_time_if_known("oldest restore point", status->nodes[status->leader].past.oldest_point_ms);

@@ -35,11 +35,9 @@ bool node_disk_unwell(const struct node *node, unsigned peer)
     return node_disk_reported(node, peer) && node->disk_reports[peer].health != DISK_HEALTH_OK;
 }
 
-/* The median of what the others' disks take, of those that answer; 0: nobody has told. Of two the
- * slower one, so that one node with a fast disk makes nobody slow. */
-uint64_t node_disk_others_ns(const struct node *node)
+/* What the others' healthy disks take, the fastest first. Returns how many have told. */
+static unsigned sort_others(const struct node *node, uint64_t sorted[MACHINE_PEERS_MAX])
 {
-    uint64_t sorted[MACHINE_PEERS_MAX];
     unsigned count = 0;
     FOR_EACH_NODE (peer, node_peers(node)) {
         const struct node_disk_report *report = &node->disk_reports[peer];
@@ -49,6 +47,15 @@ uint64_t node_disk_others_ns(const struct node *node)
         }
         sorted_insert(sorted, count++, report->median_ns);
     }
+    return count;
+}
+
+/* Their median; 0: nobody has told. Of two the slower one, so that one node with a fast disk costs
+ * nobody the world. */
+uint64_t node_disk_others_ns(const struct node *node)
+{
+    uint64_t sorted[MACHINE_PEERS_MAX];
+    const unsigned count = sort_others(node, sorted);
     return count == 0 ? 0 : sorted[count / 2];
 }
 
@@ -96,6 +103,24 @@ static bool has_started(const struct node *node)
     return !node->filling && group.recovered_max == 0;
 }
 
+/* If most disks are slow, each is healthy by the median, and no move helps. So this only reports. */
+static void judge_lag(struct node *node)
+{
+    const unsigned self = node->boot->node_number;
+    uint64_t sorted[MACHINE_PEERS_MAX];
+    const uint64_t fastest_ns = sort_others(node, sorted) != 0 ? sorted[0] : 0;
+    if (!disk_watch_lags(&node->disk_watch, fastest_ns,
+                         node_condition_is_raised(node, CONDITION_DISK_SLOW))) {
+        node_condition_clear(node, CONDITION_DISK_SLOW,
+                             "the disk of node %u no longer lags behind the others", self);
+    } else if (node->disk_health == DISK_HEALTH_OK && has_started(node)) {
+        node_condition_raise(
+            node, CONDITION_DISK_SLOW,
+            "the disk of node %u is slow: a flush takes %llu ms, and on the fastest other one %llu",
+            self, disk_watch_median_ns(&node->disk_watch) / MS_NS, fastest_ns / MS_NS);
+    }
+}
+
 static void judge(struct node *node)
 {
     static const char *const sentences[] = {
@@ -122,6 +147,7 @@ void node_disk_health_tick(struct node *node)
 {
     if (disk_watch_tick(&node->disk_watch)) {
         judge(node);
+        judge_lag(node);
     }
     if (node_now_ns(node) - node->disk_told_ns >= DISK_WATCH_MS * MS_NS) {
         report(node);

@@ -110,6 +110,15 @@ uint64_t disk_watch_median_ns(const struct disk_watch *watch)
     return watch->count == 0 ? watch->waited_ns : sorted[count / 2];
 }
 
+static uint64_t shortest_ns(const struct disk_watch *watch)
+{
+    uint64_t shortest = UINT64_MAX;
+    for (uint32_t i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        shortest = watch->samples[i] < shortest ? watch->samples[i] : shortest;
+    }
+    return shortest;
+}
+
 enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t others_ns)
 {
     if (watch->refused) {
@@ -118,10 +127,15 @@ enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t othe
     if (watch->waited_ns >= DISK_SILENT_MS * MS_NS) {
         return DISK_HEALTH_SILENT;
     }
-    bool slow = others_ns != 0;
-    for (uint32_t i = 0; i < DISK_WATCH_SAMPLES; i++) {
-        slow &= watch->samples[i] >= DISK_SLOW_MS_MIN * MS_NS &&
-                watch->samples[i] >= DISK_SLOW_FACTOR * others_ns;
-    }
+    const uint64_t own_ns = shortest_ns(watch);
+    const bool slow = others_ns != 0 && own_ns >= DISK_SLOW_MS_MIN * MS_NS &&
+                      own_ns >= DISK_SLOW_FACTOR * others_ns;
     return slow ? DISK_HEALTH_SLOW : DISK_HEALTH_OK;
+}
+
+bool disk_watch_lags(const struct disk_watch *watch, uint64_t fastest_ns, bool has_lagged)
+{
+    const uint64_t own_ns = shortest_ns(watch) * (has_lagged ? 2 : 1);
+    return fastest_ns != 0 && own_ns >= DISK_LAG_MS_MIN * MS_NS &&
+           own_ns / DISK_LAG_FACTOR >= fastest_ns;
 }

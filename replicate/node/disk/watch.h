@@ -24,6 +24,10 @@ enum {
     /* A disk is slow at this multiple of the peers' median latency, but never below the minimum. */
     DISK_SLOW_FACTOR = 100,
     DISK_SLOW_MS_MIN = 10,
+    /* A disk that clients notice is named at a far lower multiple, and of the fastest peer's
+     * latency, as most disks may be slow. Disks that share a busy host are slow alike. */
+    DISK_LAG_FACTOR = 10,
+    DISK_LAG_MS_MIN = 100,
     /* It counts as slow only if so many probes in a row were, which take over two seconds: the
      * node's own short stalls count as the disk's time. */
     DISK_WATCH_SAMPLES = 5,
@@ -58,5 +62,8 @@ uint64_t disk_watch_deadline_ns(const struct disk_watch *watch);
 uint64_t disk_watch_median_ns(const struct disk_watch *watch);
 /* `others_ns`: the median of the other nodes' disks; 0: not known, so that none is slow. */
 enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t others_ns);
+/* Does it lag behind the fastest other disk? 0: that is not known. If it `has_lagged`, the limits
+ * are halved, so that the answer does not flap. */
+bool disk_watch_lags(const struct disk_watch *watch, uint64_t fastest_ns, bool has_lagged);
 
 #endif

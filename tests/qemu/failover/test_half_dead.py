@@ -5,7 +5,7 @@ from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
 from sets import slow
-from throttle import NOTHING, SLOW, WELL, ThrottledCluster
+from throttle import LAGGING, NOTHING, SLOW, WELL, ThrottledCluster
 
 
 @slow
@@ -83,3 +83,19 @@ class HalfDead(Scenario):
         self.cluster.wait_ok()
         client.close()  # with epochs coming, all nodes are hardly ever seen at one
         self.cluster.wait_equal_digests()
+
+    def test_half_dead_two_slow_followers_are_both_named(self):
+        followers = self.cluster.others(self.cluster.wait_host())
+
+        def named():
+            status = self.cluster.status()
+            slow = {each["node"] for each in status["conditions"] if each["kind"] == "disk-slow"}
+            return status["state"] == "degraded" and slow == set(followers)
+
+        for node in followers:
+            self.throttle(node, LAGGING)
+        wait_until(named, "status names both disks")
+        self.assertIn("is slow: a flush takes", self.cluster.command("events"))
+        for node in followers:
+            self.throttle(node, WELL)
+        self.cluster.wait_ok()

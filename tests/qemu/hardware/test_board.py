@@ -30,6 +30,7 @@ class HalfDeadBoard(test_half_dead.HalfDead):
     # Of the tests there one says all that depends on the driver.
     test_half_dead_world_leaves_a_disk_that_is_far_slower_than_the_others = None
     test_half_dead_follower_does_no_harm_and_is_named = None
+    test_half_dead_two_slow_followers_are_both_named = None
     test_half_dead_world_leaves_a_disk_that_answers_nothing = None
 
     def test_board_disk_that_hangs_gives_the_world_away(self):

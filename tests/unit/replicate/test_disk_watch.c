@@ -87,6 +87,30 @@ static void test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_other
     assert_int_equal(disk_watch_health(&watch, 1), DISK_HEALTH_OK); /* that slows nobody down */
 }
 
+static void answer_all_in(uint64_t ms)
+{
+    for (unsigned i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        answer_in(ms);
+    }
+}
+
+static void test_disk_watch_lags_only_for_long_and_behind_a_fast_disk(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        assert_false(disk_watch_lags(&watch, 5 * MS, false));
+        answer_in(200);
+    }
+    assert_true(disk_watch_lags(&watch, 5 * MS, false));
+    assert_false(disk_watch_lags(&watch, 50 * MS, false)); /* their host is busy */
+    assert_false(disk_watch_lags(&watch, 0, false));
+    answer_all_in(80);
+    assert_false(disk_watch_lags(&watch, MS, false));
+    assert_true(disk_watch_lags(&watch, MS, true));
+    answer_in(20);
+    assert_false(disk_watch_lags(&watch, MS, true));
+}
+
 static void test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet(void **state)
 {
     (void)state;
@@ -130,6 +154,7 @@ int main(void)
         TEST(test_disk_watch_tells_the_median_of_what_the_disk_takes),
         TEST(test_disk_watch_one_slow_answer_makes_no_slow_disk),
         TEST(test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_others),
+        TEST(test_disk_watch_lags_only_for_long_and_behind_a_fast_disk),
         TEST(test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet),
         TEST(test_disk_watch_a_node_that_was_held_up_blames_no_disk),
         TEST(test_disk_watch_error_is_told_until_a_write_succeeds),
