@@ -17,6 +17,7 @@
 #include "cluster-sim/command/status/status_keys.h"
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
+#include "cluster-sim/command/status/status_sizes.h"
 
 static const struct command_option format_option = {
     "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};
@@ -38,6 +39,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     node_settings_refresh(cluster, &status, true);
     status_keys_derive(cluster, &status);
     status_operation_derive(cluster, &status);
+    status_sizes_derive(cluster, &status);
     cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {

@@ -57,6 +57,16 @@ static bool runs_with(unsigned node, const char *option, const char *value)
            memmem(arguments, bytes, wanted, (size_t)length + 1) != NULL;
 }
 
+bool grow_has_machine(const struct cluster *cluster, unsigned node)
+{
+    char memory[16], topology[CORES_TOPOLOGY_BYTES];
+    (void)snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
+    /* With one core, an earlier release may have started QEMU with another topology. */
+    return runs_with(node, "-m", memory) &&
+           (cluster_cores(cluster) == 1 ||
+            runs_with(node, "-smp", cores_topology(cluster_node_cores(cluster, node), topology)));
+}
+
 /* A node's files change only while it is down. */
 bool grow_is_done(const struct cluster *cluster, unsigned node)
 {
@@ -72,10 +82,5 @@ bool grow_is_done(const struct cluster *cluster, unsigned node)
         stat(node_path(path, node, "disk.img"), &about) == 0 &&
         about.st_size >> 20 >= cluster->disk_mib;
     explicit_bzero(&boot, sizeof boot);
-    char memory[16], topology[CORES_TOPOLOGY_BYTES];
-    (void)snprintf(memory, sizeof memory, "%u", cluster_node_memory_mib(cluster, node));
-    /* With one core, an earlier release may have started QEMU with another topology. */
-    return is_done && runs_with(node, "-m", memory) &&
-           (cluster_cores(cluster) == 1 ||
-            runs_with(node, "-smp", cores_topology(cluster_node_cores(cluster, node), topology)));
+    return is_done && grow_has_machine(cluster, node);
 }

@@ -16,6 +16,9 @@ MUST_CHECK int grow_boot_configuration(const struct cluster *cluster, unsigned n
 /* Update the disk too. Returns 0 or an errno value; the node can start in any case. */
 MUST_CHECK int grow_node_files(const struct cluster *cluster, unsigned node);
 
+/* Does `node` run with the memory and cores that `cluster` gives it? */
+bool grow_has_machine(const struct cluster *cluster, unsigned node);
+
 /* Does `node` run with all the sizes that `cluster` has? */
 bool grow_is_done(const struct cluster *cluster, unsigned node);
 

@@ -23,6 +23,7 @@
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_keys.h"
 #include "cluster-sim/command/status/status_operation.h"
+#include "cluster-sim/command/status/status_sizes.h"
 
 enum { PARALLEL_MAX = 32, CLUSTER_S = 15, CELL_BYTES = PATH_MAX + 16 };
 
@@ -76,6 +77,7 @@ static void fill_row(const struct registry *registry, struct row *row, const cha
     }
     status_keys_derive(&row->cluster, &status);
     status_operation_derive(&row->cluster, &status);
+    status_sizes_derive(&row->cluster, &status);
     cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     FOR_EACH_NODE (node, row->cluster.members) {

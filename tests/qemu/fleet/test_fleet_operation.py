@@ -1,5 +1,6 @@
 """The operation in progress and the settings, as other commands and directories see them."""
 
+import os
 import re
 import shlex
 import shutil
@@ -48,6 +49,25 @@ class Local(test_fleet_members.Local):
         self.assertExit(self.plant.try_command("resize", "--size", "1G"), FAILED, "is unfinished")
         self.finish()
         self.assert_nodes([2])
+
+    def test_sizes_of_a_killed_change_stay_pending_after_another_one(self):
+        self.plant.command("node", "add", "--spare")
+        with open(self.directory / "node2/qemu.pid") as file:
+            spare = int(file.read().split()[0])
+        os.kill(spare, signal.SIGSTOP)  # the change waits for it before any restart
+        try:
+            self.kill_at("waiting for node 2", "set", 2, "--memory", 300)
+        finally:
+            os.kill(spare, signal.SIGCONT)
+        self.plant.command("node", "set", 1, "--memory", 320)
+        status = self.plant.status()
+        self.assertEqual(status["state"], "degraded")
+        self.assertEqual([(each["kind"], each["node"]) for each in status["conditions"]],
+                         [("sizes-pending", 2)])
+        advice = re.search(r"restart it with them: (.*)", self.plant.try_command("status").stdout)
+        self.assertExit(lab.eidolon(*shlex.split(advice[1])[1:]), OK)
+        self.assertEqual((self.memory_of(1), self.memory_of(2)), (320, 300))
+        self.assert_nodes([1], [2])
 
     def test_refused_change_leaves_nothing_unfinished(self):
         self.assertExit(self.plant.try_command("resize", "--size", "64M"), USAGE)
