@@ -189,8 +189,7 @@ unsigned history_keep_undo(const struct cluster *cluster, const char *what)
         return number;
     }
     progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,
-             result == STATUS_INVALID ? "the nodes' release has no restore points"
-                                      : nodes_reason(&call));
+             nodes_reason(&call));
     return 0;
 }
 

@@ -11,14 +11,6 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/sizes.h"
 
-static enum outcome fail_older(const struct cluster *cluster, const char *what)
-{
-    return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: nodes of %s run a release that keeps no restore points; "
-                        "upgrade them first: %s upgrade %s",
-                        what, cluster->shown, command_name(), cluster->shown);
-}
-
 /* --- The list --- */
 
 /* Of those that answer and were not `asked`. 0: there is none. */
@@ -61,8 +53,7 @@ static enum outcome list_disks(const struct cluster *cluster, const char *what, 
     char reason[REASON_BYTES_MAX] = "";
     if (world_source_restore_points(cluster, &list, reason) != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
-                            "%s failed: no disk of %s can be read (%s); start it, and look at: %s "
-                            "status %s",
+                            "%s failed: no disk of %s can be read (%s); look at: %s status %s",
                             what, cluster->shown, reason, command_name(), cluster->shown);
     }
     past_take_list(past, &list);
@@ -81,7 +72,7 @@ enum outcome nodes_list(const struct cluster *cluster, const char *what, struct 
     status_collect(cluster, &status);
     enum status result = nodes_look(cluster, &status, past);
     if (result == STATUS_OK || result == STATUS_INVALID) {
-        return result == STATUS_OK ? OUTCOME_OK : fail_older(cluster, what);
+        return result == STATUS_OK ? OUTCOME_OK : list_disks(cluster, what, past);
     }
     enum outcome outcome = status_require_world(cluster, &status, what);
     return outcome != OUTCOME_OK
@@ -116,9 +107,6 @@ enum outcome nodes_await_leader(const struct cluster *cluster, const char *what,
 enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum status status,
                         const struct background_call *call)
 {
-    if (status == STATUS_INVALID) {
-        return fail_older(cluster, what);
-    }
     if (status == STATUS_TIMED_OUT) {
         return outcome_fail(OUTCOME_TIMED_OUT,
                             "%s has not ended: %s; it is atomic, and the result will show in: %s "

@@ -8,12 +8,12 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* Get the list from the leader, or else the most up-to-date node. Prints nothing. INVALID: all
- * nodes that answer run a release without restore points. CLOSED: none answers. */
+/* Get the list from the leader, or else the most up-to-date node. Prints nothing. INVALID: no
+ * node that answers takes part, as on a full host. CLOSED: none answers. */
 MUST_CHECK enum status nodes_look(const struct cluster *cluster,
                                   const struct cluster_status *status, struct past *past);
 
-/* As nodes_look, but reads the disks if the cluster is stopped. Failures are reported. */
+/* As nodes_look, but reads the disks then, and if the cluster is stopped. Failures are reported. */
 MUST_CHECK enum outcome nodes_list(const struct cluster *cluster, const char *what,
                                    struct past *past);
 

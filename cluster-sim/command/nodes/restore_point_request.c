@@ -46,6 +46,11 @@ enum status nodes_change(const struct cluster *cluster, const char *line,
         if (done != NULL && done[1] == '1') {
             return STATUS_OK;
         }
+        /* A leader that has just left, as its host is full, no longer knows the request. */
+        if (result == STATUS_INVALID) {
+            status_collect(cluster, &status);
+            result = status.leader == leader ? result : STATUS_NOT_LEADER;
+        }
         if (is_refusal(result)) {
             return result;
         }

@@ -114,6 +114,20 @@ class Worlds(OwnFileSystem):
             cluster.lose_disk(node)
         return cluster
 
+    def test_restore_points_are_listed_while_the_node_cannot_write(self):
+        cluster = self.start_world()
+        cluster.command("history", "keep", "audit")
+        self.leave_free(MIB)
+        with Process([EIDOLON, "exec", cluster.directory,
+                      "import os; root.noise = os.urandom(8 << 20)"]) as writer:
+            wait_until(lambda: "no such command" in
+                       cluster.try_command("node", "manage", 1, "moments").stderr,
+                       "the node takes no part")
+            self.assertIn("audit", cluster.command("history"))
+            self.make_room()
+            self.assertEqual(writer.wait(lab.START_S), OK)
+        self.assert_kept(cluster)
+
     def test_recover_that_does_not_fit_gives_the_space_back(self):
         cluster = self.lose_majority()
         self.leave_free(4 * MIB)
