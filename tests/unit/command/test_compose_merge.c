@@ -28,6 +28,8 @@ static const struct compose_case files[] = {
     {SERVICE, .gives = "/is_named=false"},
     {SERVICE, .variable = "COMPOSE_PROJECT_NAME=two", .gives = "/is_named=true"},
     {"name: My.$SET\n" SERVICE "user: $COMPOSE_PROJECT_NAME", .gives = "user='myset'"},
+    {"name: магазин\n" SERVICE, .error = "has no Latin letter or digit"},
+    {SERVICE, .variable = "COMPOSE_PROJECT_NAME=_", .error = "has no Latin letter or digit"},
     {"name: one\n" SERVICE, .variable = "COMPOSE_PROJECT_NAME=two", .gives = "/name='two'"},
 };
 COMPOSE_TEST(test_compose_files_are_found, files)

@@ -48,7 +48,7 @@ static const char *normalize_name(struct reader *reader, const char *text)
             name[bytes++] = (char)tolower((unsigned char)*text);
         }
     }
-    return name[0] != 0 ? name : "default";
+    return name;
 }
 
 /* Empty: the user has chosen none. */
@@ -206,8 +206,14 @@ static json_t *read_files(const struct item *files, const struct project_source 
     }
     const char *chosen = chosen_name(documents);
     const bool is_named = chosen[0] != 0;
-    const char *name =
-        normalize_name(reader, is_named ? chosen : strrchr(files->directory, '/') + 1);
+    const char *given = is_named ? chosen : strrchr(files->directory, '/') + 1;
+    const char *name = normalize_name(reader, given);
+    if (name[0] == 0) {
+        item_error(item_first(files),
+                   "the project's name \"%.128s\" has no Latin letter or digit; set another one "
+                   "with `name` or COMPOSE_PROJECT_NAME",
+                   given);
+    }
     json_object_set_new(reader->variables, "COMPOSE_PROJECT_NAME", json_string(name));
     const struct item *root = merge_documents(documents);
     const char *first = reader_format(reader, "/%s", files->file);
