@@ -336,6 +336,9 @@ class Hosts(Logins, host_site.Site):
         self.current = "new"
         kill_at(self.spawn("admin", "recover", "new", third.address), "each node gets a new key")
         self.assertIsIncomplete()
+        advice = self.eidolon("status", "new").stdout
+        self.assertIn("repair, replace or remove node 1,", advice)
+        self.assertNotIn("keys rotate", advice)
         self.assertDenied(lost)
         (self.place / "new/ssh/owner").unlink()
         self.power_on(first)
