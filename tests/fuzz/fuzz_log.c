@@ -1,4 +1,5 @@
-/* Recovery of the log from its region. Input: what the checkpoint says, then the batches (tests/fuzz/support/fuzz_log.h).
+/* Recovery of the log from its region. Input: what the checkpoint says, then the batches (tests/fuzz/support/fuzz_log.h),
+ * then up to two marks.
  * Of what is accepted: every entry can be read, an entry can be appended, and all of it is there after the next start, twice (DURABLE). */
 #include <string.h>
 
@@ -20,6 +21,21 @@ static void prepare(void)
         CHECK(log_create(&log_, &machine.fake.machine, REGION_BYTES) == STATUS_OK);
     }
     fuzz_machine_reset_disk(&machine);
+}
+
+static void write_mark(struct fuzz_input *input)
+{
+    struct log_mark mark = {
+        .magic = LOG_MARK_MAGIC, .version = LOG_MARK_VERSION, .raft_id = raft_id};
+    mark.number = fuzz_number(input);
+    mark.sequence = fuzz_number(input);
+    mark.last_index = fuzz_number(input);
+    mark.last_term = fuzz_number(input);
+    mark.commit_index = fuzz_number(input);
+    mark.commit_term = fuzz_number(input);
+    mark.checksum = log_mark_checksum(&mark);
+    const uint64_t offset = log_mark_offset(fuzz_byte(input));
+    memcpy(fuzz_machine_disk(&machine, offset, LOG_BLOCK), &mark, sizeof mark);
 }
 
 /* Every entry can be asked for. Returns a hash of all above `after` up to `last`. */
@@ -57,7 +73,12 @@ static bool go_on(uint64_t *checkpoint, uint64_t *term, uint64_t advance)
     }
     const struct group_entry entry = {.type = GROUP_ENTRY_EPOCH, .world = 1, .epoch = 5, .parts = 1, .bytes = sizeof body};
     CHECK(log_append(log_, index, last_term, LOG_COMMAND, &entry, body, sizeof body) == STATUS_OK);
+    log_note_commit(log_, index);
     settle();
+    if (advance > 0) {
+        machine.fake.now_ns += LOG_MARKER_MS * 1000000ull;
+        settle();
+    }
     if (log_persisted(log_) != index) {
         return false; /* the region is full */
     }
@@ -85,15 +106,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     uint8_t first = fuzz_byte(&input);
     uint64_t checkpoint = first % 8u, term = checkpoint > 0 ? 1 + fuzz_byte(&input) % 4u : 0;
     fuzz_log_write(&input, &machine, OFFSET, REGION_BYTES, raft_id);
+    for (unsigned i = 0; i < LOG_MARK_BLOCKS && input.left > 0; i++) {
+        write_mark(&input);
+    }
     char reason[REASON_BYTES_MAX] = "";
     enum status status = log_open(log_, OFFSET, REGION_BYTES, raft_id, checkpoint, term, reason);
     CHECK(status == STATUS_OK || status == STATUS_CORRUPT);
     CHECK(status == STATUS_OK || reason[0] != '\0');
-    if (status != STATUS_OK) {
+    CHECK(status != STATUS_OK || !log_is_cut(log_));
+    if (status != STATUS_OK && !log_is_cut(log_)) {
         return 0;
     }
     log_check(log_);
     read_all(checkpoint, log_last_index(log_));
+    CHECK(log_known_commit(log_) >= checkpoint);
+    if (log_is_cut(log_)) {
+        return 0;
+    }
     log_recovered_durable(log_);
     log_check(log_);
     for (unsigned i = 0; i < 2 && go_on(&checkpoint, &term, (first >> (3 + i)) & 1u); i++) {
