@@ -262,6 +262,11 @@ static enum outcome check_lost(const struct cluster *cluster)
     if (survivors->whole <= survivors->voters / 2) {
         return OUTCOME_OK;
     }
+    if (cluster_size(cluster) == 1) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s is not lost: its only node has its disk; start it: %s start %s",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     char nodes[64] = "";
     FOR_EACH_NODE (node, cluster->members) {
         if (!recovery.absent[node] && survivors->reasons[node][0] == 0) {
@@ -373,7 +378,13 @@ static void report(const struct cluster *cluster)
     progress("node %u%s is the source of the recovery; its last change is from %s", survivors->node,
              host_of(cluster, survivors->node),
              timestamp_text(recovery.source.record.wall_clock_ns / 1000000000, when));
-    progress("what came later is lost, connections end, and all other nodes join with blank disks");
+    if (survivors->lacks_entries) {
+        progress("a damaged log had later changes, which clients may have seen");
+    }
+    progress("what came later is lost, %s",
+             cluster_size(cluster) == 1
+                 ? "and connections end"
+                 : "connections end, and all other nodes join with blank disks");
     if (absent) {
         progress("if the lost nodes still run somewhere, there are two worlds at one address from "
                  "then on: be sure that those hosts are off");
@@ -426,7 +437,8 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
     recovery.source.interrupted = &interrupted;
     recovery.source.may_lose = true;
     enum outcome outcome = recover_make_next(cluster, &recovery);
-    has_loss |= recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only;
+    has_loss |= recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only ||
+                recovery.survivors.lacks_entries;
     if (outcome == OUTCOME_OK && recovery.source.lost_count > 0) {
         outcome = accept_loss(cluster, yes);
     }
@@ -516,13 +528,6 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
 {
     int lock = -1;
     bool begun = false;
-    if (cluster_size(cluster) == 1) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "%s has one node, so there is no other one to recover from; save what "
-                            "its disk still has: %s backup %s FILE; then restore that, or an older "
-                            "backup: %s restore FILE DIR",
-                            cluster->shown, command_name(), cluster->shown, command_name());
-    }
     TRY(inner_cluster_tidy(cluster, false));
     look(cluster);
     TRY(check_alone(cluster));

@@ -1,5 +1,6 @@
 #include "cluster-sim/command/disks/disk_knowledge.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "consensus/log.h"
@@ -20,18 +21,28 @@ enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *f
                                 char reason[REASON_BYTES_MAX])
 {
     const struct disk_superblock *superblock = store_superblock(store_file_store(file));
-    out->raft_id = raft_id_make(superblock->node_number, superblock->incarnation);
+    *out = (struct disk_knowledge){
+        .raft_id = raft_id_make(superblock->node_number, superblock->incarnation)};
     enum status status = log_create(&out->log, store_file_machine(file), LOG_REGION_BYTES_MAX);
     if (status == STATUS_OK) {
         const uint64_t failed_reads = store_file_failed_reads(file);
         store_file_fail_bad_sectors(file, true);
         status = open_log(out, superblock, reason);
         store_file_fail_bad_sectors(file, false);
-        /* A node would refuse this log, but the entries before a bad sector are worth having. */
+        /* A node would refuse this log, but the entries before the damage are worth having. */
         out->may_lack_entries = status != STATUS_OK;
         if (status != STATUS_OK && store_file_failed_reads(file) > failed_reads) {
             status = open_log(out, superblock, reason);
         }
+        if (log_is_cut(out->log)) {
+            status = STATUS_OK;
+        } else if (status == STATUS_OK && out->may_lack_entries) {
+            (void)snprintf(reason, REASON_BYTES_MAX, "bad sectors may hide the end of its log");
+        }
+    }
+    if (out->may_lack_entries) {
+        const struct log_mark *mark = log_newest_mark(out->log);
+        out->mark = (struct disk_mark){mark->last_term, mark->last_index, mark->commit_index};
     }
     if (status == STATUS_OK) {
         bool empty = log_first_index(out->log) > log_last_index(out->log);

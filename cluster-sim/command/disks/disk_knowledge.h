@@ -10,18 +10,24 @@
 #include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 
+/* What a log had stored, by its mark: the last entry, and the last one known committed. */
+struct disk_mark {
+    uint64_t term, index, commit_index;
+};
+
 /* The log with the higher last term, then the higher last index, is more up to date. The most
  * up-to-date log of a majority has all committed entries (Raft, section 5.4.1). */
 struct disk_knowledge {
     struct log *log; /* lives as long as the store file */
     uint64_t term, index;
     uint64_t raft_id;      /* whose disk it is */
-    bool may_lack_entries; /* bad sectors may hide the end of its log */
+    bool may_lack_entries; /* the end of its log is lost, or bad sectors may hide it */
+    struct disk_mark mark; /* if `may_lack_entries`, also after a failure; else zeros */
     /* The restore points at the end of the log, after disk_knowledge_apply. */
     struct moment_list points;
 };
 
-/* CORRUPT, IO_ERROR, NO_MEMORY; `reason` says what was found. */
+/* CORRUPT, IO_ERROR, NO_MEMORY. `reason` says what was found, also with `may_lack_entries`. */
 MUST_CHECK enum status disk_knowledge_open(struct disk_knowledge *out, struct store_file *file,
                                            char reason[REASON_BYTES_MAX]);
 

@@ -271,6 +271,7 @@ enum status world_source_restore_points(const struct cluster *cluster, struct mo
 struct candidate {
     struct world_source source;      /* file NULL: it is none, or was tried */
     struct disk_knowledge knowledge; /* log NULL: it is damaged, and the checkpoint counts */
+    struct disk_mark mark;           /* outlasts a log that is given up */
     bool lacks_digest;               /* a first replay has found that */
 };
 
@@ -288,14 +289,18 @@ static bool look_into(struct candidate *found, const struct cluster *cluster, un
     if (superblock->joining != 0) {
         snprintf(why, REASON_BYTES_MAX, "its disk is a new one, and knows nothing yet");
         close_disk(&found->source);
-    } else if (disk_knowledge_open(&found->knowledge, found->source.file, reason) != STATUS_OK) {
+        return true;
+    }
+    const enum status status = disk_knowledge_open(&found->knowledge, found->source.file, reason);
+    found->mark = found->knowledge.mark;
+    if (status != STATUS_OK || found->knowledge.may_lack_entries) {
         text_copy(why, REASON_BYTES_MAX, reason);
-        found->knowledge =
-            (struct disk_knowledge){.term = superblock->raft_term, .index = superblock->raft_index};
-    } else if (found->knowledge.may_lack_entries) {
-        text_copy(why, REASON_BYTES_MAX, "bad sectors may hide the end of its log");
     } else if (!store_file_is_damaged(found->source.file)) {
         why[0] = 0;
+    }
+    if (status != STATUS_OK) {
+        found->knowledge =
+            (struct disk_knowledge){.term = superblock->raft_term, .index = superblock->raft_index};
     }
     return true;
 }
@@ -430,6 +435,22 @@ static enum status take_best(struct world_source *out, const struct cluster *clu
     return status;
 }
 
+/* What the marks of damaged logs say of the world that was taken. A majority of whole logs has all
+ * commits, unless one of them went back in time. */
+static void compare_marks(struct world_source *out, const struct candidate all[],
+                          struct world_survivors *survivors)
+{
+    const struct disk_knowledge *taken = &all[survivors->node].knowledge;
+    bool had_more = false;
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        const struct disk_mark *mark = &all[node].mark;
+        const struct disk_knowledge had = {.term = mark->term, .index = mark->index};
+        had_more |= knows_more(&had, taken);
+        out->may_be_behind |= mark->commit_index > taken->index;
+    }
+    survivors->lacks_entries = had_more && out->may_be_behind;
+}
+
 enum status world_source_of_survivor(struct world_source *out, const struct cluster *cluster,
                                      const bool absent[COMMAND_NODES_MAX + 1],
                                      struct world_survivors *survivors,
@@ -464,6 +485,7 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
     const bool has_most_logs = is_fixed && logs >= cluster_quorum(cluster);
     out->may_be_behind = (!has_most_logs && voter_logs <= survivors->voters / 2) ||
                          knows_more(&most, &all[survivors->node].knowledge);
+    compare_marks(out, all, survivors);
     out->term = most.term;
     FOR_EACH_NODE (node, cluster->members) {
         close_disk(&all[node].source);

@@ -74,6 +74,7 @@ struct world_survivors {
     unsigned node;          /* has the most up-to-date disk; 0: none is intact */
     unsigned voters, whole; /* voters in its latest membership; those with intact disks */
     bool checkpoint_only;   /* its log is damaged: the world is that of its last checkpoint */
+    bool lacks_entries;     /* a damaged log had entries that the world lacks, maybe committed */
     bool is_whole_voter[COMMAND_NODES_MAX + 1];
     char reasons[COMMAND_NODES_MAX + 1][REASON_BYTES_MAX]; /* [node]: its disk's fault, or "" */
 };

@@ -269,10 +269,14 @@ static enum outcome take_on_host(const struct cluster *cluster, const struct wor
         bool failed = false;
         read_superblocks(node, before);
         enum status status = world_source_of_survivor(&source, cluster, absent, &survivors, reason);
+        if (status == STATUS_OK && has_new_checkpoint(node, before)) {
+            status = STATUS_STALE; /* the log may have seemed shorter */
+        }
+        if (status == STATUS_OK && survivors.lacks_entries) {
+            progress("node %u: %s", node, survivors.reasons[node]);
+        }
         if (status == STATUS_OK) {
-            status = has_new_checkpoint(node, before)
-                         ? STATUS_STALE /* the log may have seemed shorter */
-                         : taker->read(taker->context, &source, &failed);
+            status = taker->read(taker->context, &source, &failed);
         }
         world_source_close(&source);
         if (failed || status == STATUS_OK) {
