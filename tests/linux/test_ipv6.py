@@ -52,6 +52,15 @@ class Wire(Case):
         self.do("s = socket(AF_INET6); s.setsockopt(IPPROTO_IPV6, IPV6_V6ONLY, 1)")
         self.assertEqual(self.do("s.bind(('::', 22))"), "EADDRINUSE")
 
+    def test_a_neighbours_address_is_taken_from_the_option_of_that_type(self):
+        nonce = b"\x0e\1" + b"\2wrong"
+        head = bytes([wire6.QUESTION]) + bytes(7) + wire6.packed(self.own)
+        cases = ("fe80::a", b"\1\0"), ("fe80::b", nonce), ("fe80::c", nonce + b"\1\1" + self.tap.mac)
+        for source, options in cases:
+            self.tap.say(self.own, ICMP, head + options, source=source)
+        answer = self.tap.wait(lambda packet: packet.kind == wire6.ADVERTISEMENT)
+        self.assertEqual(answer.target, "fe80::c")
+
     def test_a_connection_goes_on_after_a_takeover_and_ends_in_another_history(self):
         self.tap.ping(self.near)
         self.assertTrue(Connection6(self.tap, self.own, 7000).first.flags & self.tap.RST)
