@@ -56,6 +56,7 @@ class Upgrade:
     """For a lab.TestCase. Each note is appended to an object, a file and a file in the volume."""
 
     RELEASE = None
+    GOES_BACK = False
 
     def setUp(self):
         self.has_paging = self.RELEASE.version >= PAGING
@@ -138,6 +139,14 @@ class Upgrade:
         self.assertEqual([is_new(node) for node in (1, 2, 3)], [True] * 3)
         cluster.wait_ok()
 
+    def go_back(self, cluster):
+        """To the release's kernel; the Linux layer stays. Its command then works as before."""
+        cluster.command("upgrade", "--to", f"{cluster.directory}/kernel.before",
+                        timeout_s=UPGRADE_S)
+        cluster.old.wait_ok()
+        version = ".".join(map(str, self.RELEASE.version))
+        self.assertEqual([node["release"] for node in cluster.status()["nodes"]], [version] * 3)
+
     def assert_restore_points_work(self, cluster, notes):
         cluster.command("get", "/deleted", f"{self.place}/deleted", "--at", "first")
         with open(f"{self.place}/deleted") as file:
@@ -187,6 +196,12 @@ class Upgrade:
         ask(3)
         cluster.start_node(leader)
         cluster.wait_ok()
+        if self.GOES_BACK:
+            self.go_back(cluster)
+            ask(4)
+            self.assert_holds(cluster.old, [*notes, "upgraded"], step=16)
+            self.upgrade(cluster)
+            ask(5)
         if self.has_compose:  # the same project; its container may restart, but is not replaced
             cluster.command("shell", "--service", "db", "--", "touch", "/own")
             self.assertEqual(self.up(cluster), self.address)
@@ -208,13 +223,14 @@ class Stored_0_8_5(Upgrade, lab.TestCase):
     RELEASE = RELEASES[compat.RELEASE_0_8_5]
 
 
-@slow
+@release
 @earlier_releases.needs(compat.RELEASE_0_14_1)
 class Stored_0_14_1(Upgrade, lab.TestCase):
     RELEASE = RELEASES[compat.RELEASE_0_14_1]
 
 
-@release
+@slow
 @earlier_releases.needs(PREVIOUS.commit)
 class PreviousRelease(Upgrade, lab.TestCase):
     RELEASE = PREVIOUS
+    GOES_BACK = True
