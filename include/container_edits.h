@@ -40,4 +40,22 @@ static inline bool container_same_content(const struct container_file_state *one
     return (one->mode & S_IFMT) == (other->mode & S_IFMT) && one->checksum == other->checksum;
 }
 
+enum container_edit {
+    CONTAINER_EDIT_NONE,     /* the workstation has not changed it, or the world has that content */
+    CONTAINER_EDIT_REPLACES, /* only the workstation has changed it */
+    CONTAINER_EDIT_CONFLICTS, /* both have, or it was never copied */
+};
+
+/* `before` was last copied, the workstation has `after`, and the world `found`. `run` uses it too. */
+static inline enum container_edit container_compare(const struct container_file_state *before,
+                                                    const struct container_file_state *after,
+                                                    const struct container_file_state *found)
+{
+    if (container_same_content(before, after) || container_same_content(found, after)) {
+        return CONTAINER_EDIT_NONE;
+    }
+    return container_same_content(found, before) ? CONTAINER_EDIT_REPLACES
+                                                 : CONTAINER_EDIT_CONFLICTS;
+}
+
 #endif

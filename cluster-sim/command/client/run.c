@@ -23,6 +23,7 @@
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/client/run_changes.h"
 #include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/run_linux.h"
 #include "cluster-sim/command/client/run_undo.h"
@@ -103,6 +104,22 @@ static struct run_linux for_linux(const struct program *program)
                               .stays = !program->watched};
 }
 
+static enum outcome send_changes(const struct program *program, struct remote *remote)
+{
+    char own[NAME_MAX * 3 + sizeof program->place];
+    enum outcome outcome = transfer_send(remote, program->directory, program->directory,
+                                         program->place, run_changes_include);
+    /* The program itself may have any name. */
+    if (!remote->over && run_changes_include_program() &&
+        remote_name_there(program->cluster, program->name, own, NAME_MAX * 3)) {
+        char target[sizeof own + sizeof program->place];
+        (void)snprintf(target, sizeof target, "%s/%s", program->place, own);
+        enum outcome last = transfer_send(remote, program->file, program->name, target, NULL);
+        outcome = last > outcome ? last : outcome;
+    }
+    return outcome;
+}
+
 static enum outcome bring(const struct program *program)
 {
     static struct remote remote;
@@ -110,18 +127,15 @@ static enum outcome bring(const struct program *program)
         const struct run_linux same = for_linux(program);
         return run_linux_bring(&same);
     }
-    char own[NAME_MAX * 3 + sizeof program->place];
+    const struct run_tree tree = {.directory = program->directory,
+                                  .name = program->name,
+                                  .place = program->place,
+                                  .filter =
+                                      program->sources_only ? run_is_source : run_comes_along};
     TRY(remote_open(&remote, program->cluster, "run"));
-    enum outcome outcome =
-        transfer_send(&remote, program->directory, program->directory, program->place,
-                      program->sources_only ? run_is_source : run_comes_along);
-    /* The program itself may have any name. */
-    if (!remote.over && name_to_world(program->name, own, NAME_MAX * 3)) {
-        char target[sizeof own + sizeof program->place];
-        (void)snprintf(target, sizeof target, "%s/%s", program->place, own);
-        enum outcome last = transfer_send(&remote, program->file, program->name, target, NULL);
-        outcome = last > outcome ? last : outcome;
-    }
+    enum outcome outcome = run_changes_choose(&remote, &tree);
+    outcome = outcome == OUTCOME_OK ? send_changes(program, &remote) : outcome;
+    outcome = outcome == OUTCOME_OK ? run_changes_record(&remote) : outcome;
     remote_close(&remote);
     return outcome;
 }
@@ -505,10 +519,11 @@ const struct command cmd_run = {
     .name = "run",
     .form = "DIR [OPTIONS] FILE [ARGUMENT...]",
     .summary = "copy a program into the world and run it",
-    .details = "The files in the directory of FILE are copied, too. The program gets a session of "
-               "its own and keeps running if its terminal closes. Options go before FILE: all that "
-               "follows FILE is passed to the program. If the directory is an application whose "
-               "files have changed, this takes a restore point, and deploys all of them or none.",
+    .details = "The files in the directory of FILE are copied, too, but do not replace data that "
+               "the program has changed. The program gets a session of its own and keeps running "
+               "if its terminal closes. Options go before FILE: all that follows FILE is passed "
+               "to the program. If the directory is an application whose files have changed, this "
+               "takes a restore point, and deploys all of them or none.",
     .options = {&watch_option, &alone_option},
     .example = "run demo --watch server.py --port 8080",
     .with = run_program,

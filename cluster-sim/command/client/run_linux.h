@@ -25,7 +25,7 @@ bool run_linux_is_python(const char *file);
 /* Does its extension or magic number identify how to run it? */
 bool run_linux_is_program(const char *file);
 
-/* Upload the files. FAILED: reported. */
+/* Upload the files that run_changes.h chooses. FAILED: reported. */
 MUST_CHECK enum outcome run_linux_bring(const struct run_linux *program);
 
 /* Run it in its directory. Returns as shell_run. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
 
@@ -32,23 +33,37 @@ static enum outcome ask_is_due(const struct cluster *cluster, const char *litera
     return has_answered ? OUTCOME_OK : outcome;
 }
 
-enum outcome run_undo_prepare(const struct cluster *cluster, const char *literal, bool *is_kept)
+static enum outcome keep(const struct cluster *cluster, const char *verb, unsigned *number)
 {
     static struct background_call call;
+    return nodes_keep_undo(cluster, &call, number) == STATUS_OK
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "run failed: nothing is %s without a restore point, and the cluster "
+                              "keeps none: %s; look at: %s history %s",
+                              verb, nodes_reason(&call), command_name(), cluster->shown);
+}
+
+enum outcome run_undo_prepare(const struct cluster *cluster, const char *literal, bool *is_kept)
+{
     unsigned number;
     bool is_due;
     const enum outcome outcome = ask_is_due(cluster, literal, &is_due);
     if (outcome != OUTCOME_OK || !is_due) {
         return outcome;
     }
-    if (nodes_keep_undo(cluster, &call, &number) != STATUS_OK) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "run failed: nothing is deployed without a restore point, and the "
-                            "cluster keeps none: %s; look at: %s history %s",
-                            nodes_reason(&call), command_name(), cluster->shown);
-    }
+    TRY(keep(cluster, "deployed", &number));
     progress("to undo this deployment, and all that is written after it: %s rewind %s %u",
              command_name(), cluster->shown, number);
     *is_kept = true;
+    return OUTCOME_OK;
+}
+
+enum outcome run_undo_keep_source(const struct cluster *cluster)
+{
+    unsigned number;
+    TRY(keep(cluster, "replaced", &number));
+    progress("warning: to get a replaced file back: %s get %s PATH --at %u", command_name(),
+             cluster->shown, number);
     return OUTCOME_OK;
 }

@@ -1,4 +1,5 @@
-/* The undo point that `eidolon run` keeps before it deploys an application. */
+/* The undo points that `eidolon run` keeps before it deploys an application, or replaces source
+ * that was changed in the world. */
 #ifndef EIDOLON_COMMAND_CLIENT_RUN_UNDO_H
 #define EIDOLON_COMMAND_CLIENT_RUN_UNDO_H
 
@@ -8,5 +9,8 @@
  * restore point if so. `*is_kept` is set then. FAILED: none could be kept, which is reported. */
 MUST_CHECK enum outcome run_undo_prepare(const struct cluster *cluster, const char *literal,
                                          bool *is_kept);
+
+/* Keep one before source is replaced. FAILED: reported. */
+MUST_CHECK enum outcome run_undo_keep_source(const struct cluster *cluster);
 
 #endif

@@ -71,19 +71,19 @@ static void look(struct edit *edit)
 }
 
 /* An empty directory may give way: it is what the mount of a missing file leaves. */
-static bool holds_nothing_new(const struct edit *edit)
+static bool holds_nothing_new(const struct edit *edit, enum container_edit verdict)
 {
     if (S_ISDIR(edit->found.mode))
         return directory_is_empty(text_of("binds/%s%s", edit->key, edit->path));
-    return edit->parent >= 0 && container_same_content(&edit->found, &edit->before);
+    return edit->parent >= 0 && verdict == CONTAINER_EDIT_REPLACES;
 }
 
 static void decide(struct edit *edit)
 {
     const struct container_file_state *before = &edit->before, *found = &edit->found;
-    const bool differs = !container_same_content(before, &edit->after) &&
-                         !container_same_content(found, &edit->after);
-    edit->replaces = differs && holds_nothing_new(edit);
+    const enum container_edit verdict = container_compare(before, &edit->after, found);
+    const bool differs = verdict != CONTAINER_EDIT_NONE;
+    edit->replaces = differs && holds_nothing_new(edit, verdict);
     edit->conflicts = differs && !edit->replaces;
     if ((found->mode & S_IFMT) != (edit->after.mode & S_IFMT) || S_ISLNK(found->mode)) {
         edit->wanted = edit->replaces ? edit->after : *found;
