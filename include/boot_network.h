@@ -21,6 +21,10 @@
 #define BOOT_NETWORK_MAGIC 0x54454e4e444945ull /* "EIDNNET" */
 #define BOOT_NETWORK_VERSION 1u
 
+/* Values of `ssh_only`, which is 0 in a local cluster. */
+#define BOOT_NETWORK_ONLINE 1u  /* the world's plaintext port is unreachable from the network */
+#define BOOT_NETWORK_OFFLINE 2u /* a clone: connections to its ssh port are all that passes */
+
 struct boot_network {
     uint64_t magic;
     uint32_t version;
@@ -30,7 +34,7 @@ struct boot_network {
     uint8_t world_resolver[4]; /* DNS server; zeros: none */
     /* 1: the world sends with the leader's MAC address, as some switches pass no other */
     uint8_t node_macs_only;
-    uint8_t ssh_only;            /* 1: the world's plaintext port is unreachable from the network */
+    uint8_t ssh_only;            /* BOOT_NETWORK_ONLINE or BOOT_NETWORK_OFFLINE on hosts */
     uint8_t packet_bytes_max[2]; /* path MTU to peers and clients, little-endian; 0: the link's */
     /* 0 at creation; `eidolon restore` sets a random value. A world that sees it change resets its
      * external connections. */

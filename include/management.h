@@ -208,6 +208,8 @@
  *                 (for each one that the node has; since release 0.10) include/condition.h
  *   vlan setting ID:ADDRESS/PREFIX|none
  *                 (of a node on a host; since release 0.13) include/vlan.h
+ *   network reach online|offline
+ *                 (of a node on a host; since release 0.18) include/boot_network.h
  *   machine accelerator kvm|tcg|other|none
  *                 (since release 0.14.2) by CPUID; other: another hypervisor; none: bare metal
  *   timers election_ms N cause none|late|host|peer|fixed

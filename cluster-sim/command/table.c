@@ -12,6 +12,7 @@
 #include "cluster-sim/command/legacy/item_object.h"
 #include "cluster-sim/command/legacy/migration.h"
 #include "cluster-sim/command/settings/resize.h"
+#include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/upgrade/upgrade.h"
 #include "include/boot_config.h"
@@ -32,6 +33,7 @@ static enum outcome run_start(struct cluster *cluster, const struct arguments *a
 {
     TRY(start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
                       migration_afresh));
+    offline_report(cluster->hosts.reach, cluster->shown);
     history_begin(cluster);
     return OUTCOME_OK;
 }

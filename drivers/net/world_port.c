@@ -47,12 +47,49 @@ struct neighbour {
 static struct neighbour neighbours[WORLD_NEIGHBOURS_MAX];
 static unsigned next_neighbour;
 
+static bool is_offline(void)
+{
+    return network != NULL && network->ssh_only == BOOT_NETWORK_OFFLINE;
+}
+
+/* The TCP header of a whole IPv4 packet; NULL for any other frame. */
+static const uint8_t *tcp_header_of(const uint8_t *frame, size_t bytes)
+{
+    if (bytes < ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN ||
+        ethernet_read16(frame + ETHERNET_TYPE) != ETHERNET_TYPE_IPV4 ||
+        frame[IPV4_PROTOCOL] != IPV4_PROTOCOL_TCP ||
+        (ethernet_read16(frame + IPV4_FRAGMENT) & (IPV4_FRAGMENT_MORE | IPV4_FRAGMENT_START)) != 0) {
+        return NULL;
+    }
+    const size_t start = ETHERNET_HEADER_BYTES + (size_t)(frame[IPV4_VERSION] & 15) * 4;
+    return start >= ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN &&
+                   start + TCP_HEADER_BYTES_MIN <= bytes
+               ? frame + start
+               : NULL;
+}
+
+/* Without a SYN of its own, the world can only answer those who connect to it. */
+static bool may_leave_offline(const uint8_t *frame, size_t bytes)
+{
+    const uint8_t *tcp = tcp_header_of(frame, bytes);
+    return tcp == NULL ? ethernet_is_arp(frame, bytes)
+                       : ethernet_read16(tcp + TCP_SOURCE_PORT) == WORLD_SSH_PORT &&
+                             (tcp[TCP_FLAG_BITS] & (TCP_FLAG_SYN | TCP_FLAG_ACK)) != TCP_FLAG_SYN;
+}
+
+static bool may_enter_offline(const uint8_t *frame, size_t bytes)
+{
+    const uint8_t *tcp = tcp_header_of(frame, bytes);
+    return tcp == NULL ? ethernet_is_arp(frame, bytes)
+                       : ethernet_read16(tcp + TCP_DESTINATION_PORT) == WORLD_SSH_PORT;
+}
+
 void world_port_start(const struct boot_config *boot_config,
                       const struct boot_network *boot_network, const struct net_events *net_events)
 {
     boot = boot_config;
     network = boot_network;
-    vlan = network != NULL ? network->vlan : (struct vlan){0};
+    vlan = network != NULL && !is_offline() ? network->vlan : (struct vlan){0};
     events = net_events;
     reporter = (struct world_groups_sender){boot->world_mac, boot->world_address, send_copy};
     held_since_ns = timer_now_ns();
@@ -289,7 +326,7 @@ static bool take_filter(const uint8_t *frame, size_t bytes)
 
 void world_port_send(const void *frame, size_t bytes)
 {
-    if (take_filter(frame, bytes)) {
+    if ((is_offline() && !may_leave_offline(frame, bytes)) || take_filter(frame, bytes)) {
         return;
     }
     if (!sender_is_world(frame, bytes)) {
@@ -463,6 +500,9 @@ static void receive_on_vlan(uint8_t *tagged, size_t tagged_bytes)
 
 void world_port_receive(uint8_t *frame, size_t bytes)
 {
+    if (is_offline() && !may_enter_offline(frame, bytes)) {
+        return;
+    }
     if (world_vlan_applies(&vlan, frame, bytes)) {
         receive_on_vlan(frame, bytes);
         return;

@@ -4,7 +4,10 @@
  * they cost no epoch, and only while a majority was heard: a host that is cut off stops answering.
  * The world sees the first one of each neighbour, and of one whose hardware address has changed. drivers/net/world_ipv6.h has the same
  * for IPv6, drivers/net/world_groups.h for broadcast and multicast, and drivers/net/world_vlan.h for the
- * second address. */
+ * second address.
+ *
+ * An offline world (BOOT_NETWORK_OFFLINE) has no VLAN, IPv6 or groups. Only ARP passes, and IPv4
+ * connections that a client opens to its ssh port. All else is dropped silently. */
 #ifndef EIDOLON_DRIVERS_WORLD_PORT_H
 #define EIDOLON_DRIVERS_WORLD_PORT_H
 

@@ -242,8 +242,11 @@ static bool is_valid_network(const struct agent_settings *wanted, const struct b
     const uint32_t host_bits = ~vlan_number_of(network->world_netmask);
     const uint32_t world = vlan_number_of(wanted->world_address);
     const uint32_t gateway = vlan_number_of(network->world_gateway);
+    const bool goes_online =
+        now->ssh_only == BOOT_NETWORK_OFFLINE && network->ssh_only == BOOT_NETWORK_ONLINE;
     return memcmp(network, now, offsetof(struct boot_network, world_netmask)) == 0 &&
-           network->ssh_only == now->ssh_only && network->node_macs_only == now->node_macs_only &&
+           (network->ssh_only == now->ssh_only || goes_online) &&
+           network->node_macs_only == now->node_macs_only &&
            memcmp(&network->vlan, &now->vlan, sizeof now->vlan) == 0 &&
            (host_bits & (host_bits + 1)) == 0 && host_bits >> 24 == 0 && (world & host_bits) != 0 &&
            (world & host_bits) != host_bits &&

@@ -183,13 +183,17 @@ static void say_time(const struct node *node, const struct node_answer *answer)
         server, heard, refusals[clock->server_refusal]);
 }
 
-static void report_vlan(const struct node *node, const struct node_answer *answer)
+static void report_network(const struct node *node, const struct node_answer *answer)
 {
     const struct boot_network *network = node->arp.network;
     if (network != NULL && network->vlan.id != 0) {
         node_say(answer, "vlan setting " VLAN_FORMAT, VLAN_FORMAT_ARGUMENTS(&network->vlan));
     } else if (network != NULL) {
         node_say(answer, "vlan setting none");
+    }
+    if (network != NULL) {
+        node_say(answer, "network reach %s",
+                 network->ssh_only == BOOT_NETWORK_OFFLINE ? "offline" : "online");
     }
 }
 
@@ -360,7 +364,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
-    report_vlan(node, answer);
+    report_network(node, answer);
     report_machine(node, answer);
     say_paging(node, answer);
     repair_say_status(node, answer);

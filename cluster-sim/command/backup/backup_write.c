@@ -45,6 +45,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .cpu_level = cluster->cpu_level,
         .profile = cluster->profile,
         .retention = source->retention,
+        .is_offline = cluster->hosts.reach == HOSTS_OFFLINE,
     };
     text_copy(facts->name, sizeof facts->name, name == NULL ? "" : name + 1);
     memcpy(facts->time_server, boot->time_server, sizeof facts->time_server);

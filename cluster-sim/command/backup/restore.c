@@ -17,6 +17,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
@@ -86,6 +87,14 @@ static int take_world(void *context, const struct cluster *cluster,
 
 /* --- The command --- */
 
+/* The backup of an offline clone is as dangerous to the original's devices as that clone. */
+static unsigned reach_of(const struct heir *heir)
+{
+    return heir->options->clone || heir->input.content.facts.is_offline != 0
+               ? restore_options_reach(heir->options)
+               : HOSTS_NO_CLONE;
+}
+
 static void report(const struct heir *heir)
 {
     unsigned hosts = heir->options->hosts.count;
@@ -118,6 +127,7 @@ static void report(const struct heir *heir)
                  heir->input.content.owner[0] == 0 ? ", except the owner's, which the backup lacks"
                                                    : "");
     }
+    offline_report(reach_of(heir), shown);
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);
@@ -159,6 +169,7 @@ static enum outcome create_heir(struct heir *heir)
         .hosts = *hosts,
         .heritage = &heritage,
     };
+    options.hosts.reach = reach_of(heir);
     struct time_server server = {.port = (uint16_t)facts->time_server_port};
     memcpy(server.address, facts->time_server, sizeof server.address);
     if (hosts->count == 0 || !time_server_is_loopback(&server)) {

@@ -11,7 +11,9 @@
 #include "cluster-sim/command/state/monitor.h"
 
 static const struct command_option clone_option = {
-    "--clone", .help = "generate new keys, so that both clusters can run"};
+    "--clone", .help = "make an offline copy with new keys, so that both clusters can run"};
+static const struct command_option online_option = {
+    "--online", .help = "let a clone reach the network, and with it the original's devices"};
 static const struct command_option at_option = {
     "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
     .fallback = "FILE is a backup"};
@@ -50,6 +52,7 @@ static enum outcome restore_command(const struct arguments *arguments)
         .directory = arguments_word(arguments, 1),
         .passphrase_file = arguments_option(arguments, &passphrase_file_option),
         .clone = arguments_has(arguments, &clone_option),
+        .online = arguments_has(arguments, &online_option),
         .directory_only = arguments_has(arguments, &directory_only_option),
         .accel = place.accel,
         .hosts = place.hosts,
@@ -58,8 +61,8 @@ static enum outcome restore_command(const struct arguments *arguments)
         return create_explain_place(
             restore_from_point(&options, arguments_option(arguments, &at_option)), &place);
     }
-    if (options.directory_only &&
-        (options.clone || options.hosts.count != 0 || arguments_has(arguments, &accel_option))) {
+    if (options.directory_only && (options.clone || options.online || options.hosts.count != 0 ||
+                                   arguments_has(arguments, &accel_option))) {
         return outcome_fail(OUTCOME_USAGE,
                             "--folder-only brings back the directory of a cluster that runs: its "
                             "hosts and keys are what they were, so leave the other options out");
@@ -73,10 +76,11 @@ const struct command cmd_restore = {
     .form = "FILE DIR [OPTIONS]",
     .summary = "create a cluster in DIR from the backup FILE",
     .details = "Its programs resume when it starts; their connections have ended. Without --clone "
-               "it takes over the ssh keys of the original cluster, which must not run any more. A "
-               "FILE of - is standard input. FILE may also be a repository of incremental "
-               "backups. " HELP_RESTORE_POINT,
-    .options = {&clone_option, &backup_option, &at_option, &directory_only_option,
+               "it takes over the ssh keys of the original cluster, which must not run any more. "
+               "A FILE of - is standard input. FILE may also be a repository of incremental "
+               "backups. A clone is offline: it reaches nothing outside, and only port forwards "
+               "reach it. " HELP_RESTORE_POINT,
+    .options = {&clone_option, &online_option, &backup_option, &at_option, &directory_only_option,
                 &passphrase_file_option, PLACE_OPTIONS},
     .example = "restore monday.save copy --clone",
     .alone = restore_command,

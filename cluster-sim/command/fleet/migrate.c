@@ -28,6 +28,7 @@
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/swap.h"
@@ -223,8 +224,9 @@ static void report(const struct cluster *cluster)
     progress("the old disks cannot start; they hold the only copy of the old restore points, and "
              "stay in %s/" MIGRATION_LOCAL " until: %s migrate %s --delete-old",
              cluster->shown, command_name(), cluster->shown);
-    printf("%s runs on its hosts; its programs' ports are open to the network at %s\n",
-           cluster->shown, address);
+    offline_report(cluster->hosts.reach, cluster->shown);
+    printf("%s runs on its hosts; its programs' ports are %s to the network at %s\n",
+           cluster->shown, cluster->hosts.reach == HOSTS_OFFLINE ? "closed" : "open", address);
 }
 
 static enum outcome delete_old(struct cluster *cluster, const struct arguments *arguments)
@@ -274,6 +276,7 @@ static enum outcome run_migrate(struct cluster *cluster, const struct arguments 
     }
     TRY(operation_claim(cluster, "migrate"));
     TRY(reload(cluster));
+    place.hosts.reach = cluster->hosts.reach;
     if (placement_of(cluster)->has_agents) {
         TRY(check_resumable(cluster, place.hosts));
     } else {

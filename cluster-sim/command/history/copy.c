@@ -24,6 +24,7 @@
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
@@ -229,12 +230,14 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
                     .accel = options->accel,
                     .hosts = options->hosts},
         .home = cluster->caller};
+    making.options.hosts.reach = restore_options_reach(options);
     TRY(make(cluster, point, "restore", &making));
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
              restore_point_text(point, which));
     progress("its programs resume from that point when it starts, without their connections; it "
              "has keys of its own, so both may run");
+    offline_report(making.options.hosts.reach, shown);
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);

@@ -32,7 +32,8 @@ static void frame_to_gateway(void *context, const uint8_t *frame, size_t bytes)
     struct background *background = context;
     const unsigned sender = switch_port_of(&background->ethernet, frame + 6);
     if (!way_in_input(&background->way_in, sender, frame, bytes)) {
-        gateway_input(&background->gateway, frame, bytes);
+        gateway_input(&background->gateway, frame, bytes,
+                      background->cluster.hosts.reach == HOSTS_OFFLINE);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/icmp6.h>
 #include <slirp/libslirp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,16 +107,15 @@ bool gateway_init(struct gateway *gateway)
 {
     static const uint8_t network[4] = {10, 77, 0, 0};
     static const uint8_t name_server[4] = {10, 77, 0, 3};
-    bool is_isolated = access("isolated", F_OK) == 0; /* cluster.h */
+    gateway->is_isolated = access("isolated", F_OK) == 0; /* cluster.h */
     const SlirpConfig config = {
         .version = 4,
-        .restricted = is_isolated,
         .in_enabled = true,
         .vnetwork = make_address(network),
         .vnetmask = make_address(private_netmask),
         .vhost = make_address(private_gateway_address),
         .vnameserver = make_address(name_server),
-        .in6_enabled = !is_isolated,
+        .in6_enabled = !gateway->is_isolated,
         .vprefix_addr6.s6_addr = {0xfd, 0x77},
         .vprefix_len = 64,
         .vhost6.s6_addr = {0xfd, 0x77, [15] = 2},
@@ -133,12 +133,26 @@ bool gateway_takes(const uint8_t *frame)
     return (frame[0] & 1) != 0 || (frame[0] == 0x52 && (frame[1] == 0x55 || frame[1] == 0x56));
 }
 
-void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes)
+/* libslirp answers these itself. Nodes are not cut off: they may have a time server. */
+static bool passes_offline(const uint8_t *frame, size_t bytes)
+{
+    if (!ethernet_same(frame + ETHERNET_SOURCE, private_world_mac)) {
+        return true;
+    }
+    if (ethernet_is_ipv6(frame, bytes)) {
+        return bytes > IPV6_CONTENT && frame[IPV6_PROTOCOL] == IPV6_PROTOCOL_ICMP &&
+               frame[IPV6_CONTENT] >= ND_ROUTER_SOLICIT && frame[IPV6_CONTENT] <= ND_NEIGHBOR_ADVERT;
+    }
+    return ethernet_is_arp(frame, bytes);
+}
+
+void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes, bool is_offline)
 {
     if (!gateway_takes(frame)) {
         return;
     }
-    if (admission_lets_out(frame, bytes)) {
+    const bool is_barred = (is_offline || gateway->is_isolated) && !passes_offline(frame, bytes);
+    if (!is_barred && admission_lets_out(frame, bytes)) {
         syn_watch_note(frame, bytes, clock_ms());
         slirp_input(gateway->slirp, frame, (int)bytes);
     } else if (tcp_reset_port_asked(frame, bytes) != 0) {

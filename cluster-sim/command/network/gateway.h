@@ -2,7 +2,10 @@
  * advertises fd77::/64 when it is asked, and only then; fd77::2 is this machine's ::1.
  *
  * Promises: needs no privileges and changes nothing on the host's network. A program in the world can open connections outwards, as under
- * QEMU's user network, but never to a cluster's terminal (admission.h). */
+ * QEMU's user network, but never to a cluster's terminal (admission.h).
+ *
+ * An offline world, and that of a directory with the file `isolated`, can only find the gateway, by
+ * ARP and neighbour discovery. Its connections over IPv4 are refused, and all else is dropped. */
 #ifndef EIDOLON_COMMAND_GATEWAY_H
 #define EIDOLON_COMMAND_GATEWAY_H
 
@@ -20,6 +23,7 @@ struct gateway {
     /* A frame from outside; borrowed. */
     void (*output)(void *context, const uint8_t *frame, size_t bytes);
     void *context;
+    bool is_isolated;
 };
 
 /* `output` and `context` are set by the caller before. False: libslirp refused. */
@@ -29,7 +33,7 @@ bool gateway_init(struct gateway *gateway);
 bool gateway_takes(const uint8_t *frame);
 
 /* A frame that reached the gateway's port, at least COMMAND_FRAME_BYTES_MIN long; borrowed. One for somebody else's address is dropped. */
-void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes);
+void gateway_input(struct gateway *gateway, const uint8_t *frame, size_t bytes, bool is_offline);
 
 void gateway_fill(struct gateway *gateway, struct poll_set *set);
 void gateway_serve(struct gateway *gateway, struct poll_set *set, bool poll_failed);

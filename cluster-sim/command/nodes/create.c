@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -27,6 +28,12 @@ static enum outcome check_options(const struct create_options *options)
 {
     if (options->nodes != 1 && options->nodes != 3 && options->nodes != 5) {
         return outcome_fail(OUTCOME_USAGE, "a cluster has 1, 3 or 5 nodes, not %u", options->nodes);
+    }
+    const char *kernel = getenv("EIDOLON_KERNEL");
+    if (options->hosts.count != 0 && options->hosts.reach == HOSTS_OFFLINE && kernel != NULL &&
+        kernel_lacks_offline(kernel)) {
+        return outcome_fail(OUTCOME_FAILED, "the kernel that EIDOLON_KERNEL names is too old to "
+                                            "keep a clone offline on hosts; unset that variable");
     }
     const struct cluster sizes = {.memory_mib = options->memory_mib,
                                   .world_memory_mib = options->world_memory_mib,

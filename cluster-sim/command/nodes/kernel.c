@@ -80,6 +80,11 @@ bool kernel_lacks_vlan(const char *kernel)
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "vlan setting ");
 }
 
+bool kernel_lacks_offline(const char *kernel)
+{
+    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "network reach ");
+}
+
 bool kernel_lacks_roster(const char *kernel)
 {
     return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "roster generation ");

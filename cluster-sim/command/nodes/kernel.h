@@ -50,6 +50,9 @@ MUST_CHECK bool kernel_named_can_finalize(void);
 /* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
 MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
 
+/* Is it a kernel of ours that lets an offline clone on hosts reach the network? */
+MUST_CHECK bool kernel_lacks_offline(const char *kernel);
+
 /* Is it a kernel of ours that knows no roster, as before release 0.14? */
 MUST_CHECK bool kernel_lacks_roster(const char *kernel);
 

@@ -1,4 +1,5 @@
-/* `eidolon network set`: changes the world's address, gateway, resolver and MTU, and the timers. */
+/* `eidolon network set`: changes the world's address, gateway, resolver and MTU, and the timers,
+ * and takes a clone online. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,14 +7,17 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/settings/change.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/hand_edit.h"
 #include "cluster-sim/command/state/metal_module.h"
+#include "cluster-sim/command/state/offline.h"
 #include "replicate/agent/member.h"
 
 #define VERB "network set"
@@ -37,6 +41,8 @@ static const struct command_option election_timeout_option = {
     .fallback = "unchanged"};
 static const struct command_option adaptive_option = {
     "--adaptive-timers", .help = "return to the default timers, which adapt to the network"};
+static const struct command_option online_option = {
+    "--online", .help = "let an offline clone reach the network, and be reached"};
 
 static struct settings_change change = {.verb = VERB};
 
@@ -121,7 +127,8 @@ static enum outcome check_node(const struct cluster *wanted, unsigned node)
                                            node, module.why_no_agent);
 }
 
-static enum outcome plan_network(const struct cluster *cluster, const struct hosts_options *options)
+static enum outcome plan_network(const struct cluster *cluster, const struct hosts_options *options,
+                                 bool goes_online)
 {
     static struct cluster wanted;
     struct agent_settings *target = &change.target;
@@ -132,6 +139,7 @@ static enum outcome plan_network(const struct cluster *cluster, const struct hos
     }
     wanted = *cluster;
     wanted.hosts = now;
+    wanted.hosts.reach = goes_online ? hosts_reach_after(now.reach, false) : now.reach;
     TRY(hosts_change_network(&wanted.hosts, options));
     if (memcmp(&wanted.hosts, &now, sizeof now) == 0) {
         return OUTCOME_OK;
@@ -146,6 +154,17 @@ static enum outcome plan_network(const struct cluster *cluster, const struct hos
     target->network.history = before.history;
     memcpy(target->world_address, wanted.hosts.world_address, sizeof target->world_address);
     return OUTCOME_OK;
+}
+
+/* Its gateway keeps a local clone offline, so no node restarts. */
+static enum outcome connect_local(struct cluster *cluster)
+{
+    if (cluster->hosts.reach == HOSTS_OFFLINE) {
+        cluster->hosts.reach = HOSTS_ONLINE;
+        const int error = cluster_write(cluster, "cluster");
+        TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, "cluster", error));
+    }
+    return background_process_reload(cluster);
 }
 
 /* --- Timers --- */
@@ -218,10 +237,10 @@ static void describe_options(const struct arguments *arguments)
 {
     const struct command_option *const options[] = {
         &address_option,   &gateway_option,          &resolver_option, &mtu_option,
-        &heartbeat_option, &election_timeout_option, &adaptive_option};
+        &heartbeat_option, &election_timeout_option, &adaptive_option, &online_option};
     for (size_t at = 0; at < sizeof options / sizeof options[0]; at++) {
         const size_t used = strlen(change.options);
-        const bool has_value = options[at] != &adaptive_option;
+        const bool has_value = options[at] != &adaptive_option && options[at] != &online_option;
         if (arguments_has(arguments, options[at])) {
             (void)snprintf(change.options + used, sizeof change.options - used, " %s%s%s",
                            options[at]->name, has_value ? " " : "",
@@ -242,20 +261,24 @@ static enum outcome check_options(const struct cluster *cluster, const struct ar
     }
     const bool sets_network = options->world_address != NULL || options->gateway != NULL ||
                               options->resolver != NULL || options->mtu != NULL;
-    TRY(sets_network || !sets_timers(arguments) ? placement_require_hosts(cluster, VERB)
-                                                : OUTCOME_OK);
+    const bool suits_local = sets_timers(arguments) || arguments_has(arguments, &online_option);
+    TRY(sets_network || !suits_local ? placement_require_hosts(cluster, VERB) : OUTCOME_OK);
     TRY(hand_edit_refuse(cluster, VERB, options));
     return sets_network ? hosts_change_network(&checked, options) : OUTCOME_OK;
 }
 
-static void report(const struct cluster *cluster, bool with_timers)
+static void report(const struct cluster *cluster, const struct arguments *arguments)
 {
+    const char *reach = offline_describe(cluster->hosts.reach, cluster->shown);
     const struct hosts_network_text text = hosts_network_text(&cluster->hosts);
     if (placement_of(cluster)->has_agents) {
         printf("address %s, gateway %s, resolver %s, MTU %s\n", text.world_address, text.gateway,
                text.resolver, text.mtu);
     }
-    if (with_timers) {
+    if (reach != NULL || arguments_has(arguments, &online_option)) {
+        puts(reach != NULL ? reach : "network: online");
+    }
+    if (sets_timers(arguments)) {
         printf("heartbeat %u ms, election timeout %u ms, %s\n", change.target.heartbeat_ms,
                change.target.election_timeout_ms,
                change.target.timers_fixed ? "fixed" : "adaptive");
@@ -270,12 +293,20 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
         .resolver = arguments_option(arguments, &resolver_option),
         .mtu = arguments_option(arguments, &mtu_option),
     };
+    const bool goes_online = arguments_has(arguments, &online_option);
+    const bool has_agents = placement_of(cluster)->has_agents;
     TRY(check_options(cluster, arguments, &options));
+    if (goes_online && !has_agents && !sets_timers(arguments)) {
+        TRY(operation_claim(cluster, VERB));
+        TRY(connect_local(cluster));
+        report(cluster, arguments);
+        return OUTCOME_OK;
+    }
     describe_options(arguments);
     TRY(rolling_begin(cluster, &change.status, VERB, NULL));
     TRY(change.options[0] == '\0' ? refuse_unfinished_timers(cluster) : OUTCOME_OK);
     TRY(settings_change_read(cluster, &change));
-    TRY(placement_of(cluster)->has_agents ? plan_network(cluster, &options) : OUTCOME_OK);
+    TRY(has_agents ? plan_network(cluster, &options, goes_online) : OUTCOME_OK);
     struct agent_settings wanted = change.target;
     if (sets_timers(arguments)) {
         TRY(plan_timers(cluster, arguments, &wanted));
@@ -285,6 +316,7 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
             change.target = wanted;
         }
     }
+    TRY(goes_online && !has_agents ? connect_local(cluster) : OUTCOME_OK);
     TRY(settings_change_store(cluster, &change));
     TRY(settings_change_restart(cluster, &change));
     wanted.network = change.target.network;
@@ -296,20 +328,21 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
         TRY(settings_change_store(cluster, &change));
         TRY(settings_change_restart(cluster, &change));
     }
-    report(cluster, sets_timers(arguments));
+    report(cluster, arguments);
     return operation_done(cluster, VERB);
 }
 
 const struct command cmd_network_set = {
     .name = "network set",
     .form = "DIR [OPTIONS]",
-    .summary = "change the world's address, gateway, resolver or MTU, or the timers",
-    .details = "A local cluster has only the timers. Nodes restart one at a time, and connections "
-               "stay open. For a new address all nodes stop: programs continue, but their "
-               "connections end. A stopped cluster is started. If it is interrupted, run it again; "
-               "without options it only finishes a change.",
+    .summary = "change the world's network or the timers, or take a clone online",
+    .details = "A local cluster has only the timers and --online, which restarts and starts "
+               "nothing there. Otherwise nodes restart one at a time, and connections stay open. "
+               "For a new address all nodes stop: programs continue, but their connections end. A "
+               "stopped cluster is started. If it is interrupted, run it again; without options "
+               "it only finishes a change.",
     .options = {&address_option, &gateway_option, &resolver_option, &mtu_option, &heartbeat_option,
-                &election_timeout_option, &adaptive_option},
+                &election_timeout_option, &adaptive_option, &online_option},
     .example = "network set demo --resolver 192.168.1.53",
     .refresh = REFRESH_ALWAYS,
     .with = run_network_set,

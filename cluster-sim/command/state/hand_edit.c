@@ -30,6 +30,7 @@ enum key {
     RESOLVER,
     MTU,
     VLAN,
+    REACH,
     KEYS
 };
 
@@ -51,6 +52,7 @@ static const struct {
     [RESOLVER] = {"resolver", "network set", "--resolver "},
     [MTU] = {"mtu", "network set", "--mtu "},
     [VLAN] = {"vlan", "vlan", ""},
+    [REACH] = {"network", "network set", NULL},
 };
 
 struct values {
@@ -73,6 +75,7 @@ static struct values values_of(const struct cluster *cluster)
         [RESOLVER] = network.resolver,
         [MTU] = network.mtu,
         [VLAN] = hosts_vlan_text(&cluster->hosts, vlan),
+        [REACH] = hosts_reach_text(cluster->hosts.reach),
     };
     struct values values;
     for (unsigned key = 0; key < KEYS; key++) {
@@ -202,6 +205,7 @@ enum outcome hand_edit_refuse(const struct cluster *cluster, const char *verb,
         [RESOLVER] = network != NULL && network->resolver != NULL,
         [MTU] = network != NULL && network->mtu != NULL,
         [VLAN] = strcmp(verb, "vlan") == 0,
+        [REACH] = network != NULL,
     };
     struct values actual = edited;
     FOR_EACH_NODE (node, cluster->members) {

@@ -63,7 +63,7 @@ struct boot_network hosts_boot_network(const struct hosts *hosts)
     memcpy(network.world_gateway, hosts->gateway, sizeof network.world_gateway);
     memcpy(network.world_resolver, hosts->resolver, sizeof network.world_resolver);
     network.node_macs_only = (uint8_t)hosts->node_macs_only;
-    network.ssh_only = 1;
+    network.ssh_only = hosts->reach == HOSTS_OFFLINE ? BOOT_NETWORK_OFFLINE : BOOT_NETWORK_ONLINE;
     network.vlan = hosts->vlan;
     network.packet_bytes_max[0] = (uint8_t)hosts->mtu;
     network.packet_bytes_max[1] = (uint8_t)(hosts->mtu >> 8);
@@ -345,6 +345,7 @@ bool hosts_take_network(struct hosts *hosts, const uint8_t address[4],
     found.mtu = network->packet_bytes_max[0] | (unsigned)network->packet_bytes_max[1] << 8;
     found.node_macs_only = network->node_macs_only != 0;
     found.vlan = network->vlan;
+    found.reach = hosts_reach_after(found.reach, network->ssh_only == BOOT_NETWORK_OFFLINE);
     const struct hosts_network_text text = hosts_network_text(&found);
     const struct boot_network own = hosts_boot_network(hosts);
     if (memcmp(network, &own, offsetof(struct boot_network, world_netmask)) != 0 ||
@@ -383,6 +384,16 @@ enum outcome hosts_change_network(struct hosts *hosts, const struct hosts_option
 
 /* --- Lines of DIR/cluster --- */
 
+unsigned hosts_reach_after(unsigned reach, bool is_offline)
+{
+    return is_offline ? HOSTS_OFFLINE : reach == HOSTS_NO_CLONE ? HOSTS_NO_CLONE : HOSTS_ONLINE;
+}
+
+const char *hosts_reach_text(unsigned reach)
+{
+    return reach == HOSTS_OFFLINE ? "offline" : "online";
+}
+
 bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
 {
     struct {
@@ -411,6 +422,10 @@ bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
         text_copy(hosts->names[hosts->count++], COMMAND_HOST_NAME_BYTES_MAX, value);
         return true;
     }
+    if (strcmp(key, "network") == 0) {
+        hosts->reach = strcmp(value, "online") == 0 ? HOSTS_ONLINE : HOSTS_OFFLINE;
+        return strcmp(value, hosts_reach_text(hosts->reach)) == 0;
+    }
     if (strcmp(key, "vlan") == 0) {
         return hosts_set_vlan(hosts, value) == NULL;
     }
@@ -423,7 +438,8 @@ bool hosts_take_line(struct hosts *hosts, const char *key, const char *value)
 
 bool hosts_complete(const struct hosts *hosts, node_set nodes)
 {
-    static const struct hosts none;
+    static struct hosts none;
+    none.reach = hosts->reach;
     node_set named = 0;
     for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
         named |= hosts->names[node - 1][0] != 0 ? node_set_of(node) : 0;
@@ -448,8 +464,11 @@ size_t hosts_write_lines(const struct hosts *hosts, bool with_names, char *text)
     char *at = text;
     char prefix[8], vlan[VLAN_TEXT_BYTES];
     *at = 0;
+    if (hosts->reach != HOSTS_NO_CLONE) {
+        at += sprintf(at, "network %s\n", hosts_reach_text(hosts->reach));
+    }
     if (hosts->count == 0) {
-        return 0;
+        return (size_t)(at - text);
     }
     for (unsigned host = 0; host < hosts->count && with_names; host++) {
         at += sprintf(at, "host %s\n", hosts->names[host]);

@@ -15,6 +15,9 @@
 #include "include/boot_network.h"
 #include "include/node_set.h"
 
+/* Whether a clone reaches anything outside. Any other cluster does. */
+enum hosts_reach { HOSTS_NO_CLONE, HOSTS_OFFLINE, HOSTS_ONLINE };
+
 struct hosts {
     unsigned count; /* as many as nodes; 0: all on one machine */
     char names[COMMAND_NODES_MAX]
@@ -28,6 +31,7 @@ struct hosts {
     unsigned agent_port;     /* of each host, where its agent listens */
     unsigned is_port_fixed;  /* 1: the options named it; not stored in DIR/cluster */
     struct vlan vlan;
+    unsigned reach; /* enum hosts_reach; the only field that a local cluster uses */
 };
 
 /* The unparsed options of `create`; NULL: not given. */
@@ -50,6 +54,12 @@ MUST_CHECK enum outcome hosts_parse_vlan(struct hosts *hosts, const char *text);
 
 /* The reverse. Returns `text`. */
 const char *hosts_vlan_text(const struct hosts *hosts, char text[VLAN_TEXT_BYTES]);
+
+/* What `reach` becomes when the cluster is found, or made, offline or not. */
+unsigned hosts_reach_after(unsigned reach, bool is_offline);
+
+/* `online` or `offline`. */
+const char *hosts_reach_text(unsigned reach);
 
 /* Can another machine in the world's subnet have `address`? */
 bool hosts_is_neighbour(const struct hosts *hosts, const uint8_t address[4]);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/status/status_health.h"
+#include "cluster-sim/command/status/status_offline.h"
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_kernel.h"
@@ -204,6 +205,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     print_timers(cluster, status);
     status_print_watchdogs(cluster, status);
     print_time(cluster, status);
+    status_print_offline(cluster, status);
     status_print_vlan(cluster, status);
     status_print_cores(cluster, status);
     status_print_storage(cluster, status);
@@ -278,6 +280,7 @@ static void print_world_json(const struct cluster *cluster, const struct cluster
     json_number_field("memory", host->past.memory_bytes, host->past.memory_bytes != 0);
     status_print_copies_json(cluster, status);
     json_string_field("address", world_address(cluster), true);
+    status_print_offline_json(cluster, status);
     status_print_vlan_json(cluster, status);
     status_print_cores_json(cluster, status);
     json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);

@@ -300,6 +300,13 @@ static enum outcome check_fit(const struct cluster *cluster)
                             "nothing was changed; to remove it: %s vlan %s none",
                             command_name(), cluster->shown);
     }
+    if (placement_of(cluster)->has_agents && cluster->hosts.reach == HOSTS_OFFLINE &&
+        kernel_lacks_offline(KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: releases before 0.18 cannot keep a clone offline; "
+                            "nothing was changed; to connect it: %s network set %s --online",
+                            command_name(), cluster->shown);
+    }
     if (cluster->cores > 1 && kernel_lacks_cores(KERNEL_NEXT)) {
         progress("warning: that release uses one core of each node, and fixed election timers; the "
                  "cluster keeps its setting of %u for a later upgrade",

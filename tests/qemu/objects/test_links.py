@@ -196,7 +196,7 @@ class Faults(Pair):
         cluster.command("history", "keep", "clone")
         clone = lab.Cluster(os.path.join(cluster.parent, "clone"))
         self.addCleanup(self.remove_cluster, clone)
-        cluster.command("restore", clone.directory, "--at", "clone")
+        cluster.command("restore", clone.directory, "--at", "clone", "--online")
         clone.start()
         return clone
 

@@ -174,6 +174,78 @@ static void test_world_port_unknown_ipv6_addresses_pass_only_at_a_resume(void **
     assert_false(is_ipv6_reported(other_ipv6, world_ipv6, IPV4_PROTOCOL_UDP));
 }
 
+static void lead_offline(void)
+{
+    static const struct net_events events = {.world_frame = count_frame, .majority = has_majority};
+    static struct boot_network offline;
+    offline = network;
+    offline.ssh_only = BOOT_NETWORK_OFFLINE;
+    world_port_start(&boot, &offline, &events);
+    sent = 0;
+    world_port_hold(true);
+    assert_int_equal(sent, 1); /* its address is announced, but not on the VLAN */
+}
+
+static void make_segment_of_world(const uint8_t *address, uint16_t port, uint8_t flags)
+{
+    make_syn(address, OPEN_PORT);
+    memcpy(frame + ETHERNET_SOURCE, boot.world_mac, ETHERNET_ADDRESS_BYTES);
+    frame[IPV4_SOURCE + 3] = address[3];
+    frame[IPV4_DESTINATION + 3] = 1;
+    ethernet_write16(frame + TCP_START + TCP_SOURCE_PORT, port);
+    frame[TCP_START + TCP_FLAG_BITS] = flags;
+}
+
+static bool is_sent(void)
+{
+    sent = 0;
+    world_port_send(frame, FRAME_BYTES);
+    return sent > 0;
+}
+
+/* A bit for each frame that passes. */
+static unsigned try_sending(void)
+{
+    unsigned passed = 0;
+    make_segment_of_world(boot.world_address, WORLD_SSH_PORT, TCP_FLAG_SYN | TCP_FLAG_ACK);
+    passed |= (unsigned)is_sent();
+    frame[IPV4_PROTOCOL] = IPV4_PROTOCOL_UDP;
+    passed |= (unsigned)is_sent() << 1;
+    frame[IPV4_PROTOCOL] = IPV4_PROTOCOL_ICMP;
+    passed |= (unsigned)is_sent() << 2;
+    make_segment_of_world(boot.world_address, WORLD_SSH_PORT, TCP_FLAG_SYN);
+    passed |= (unsigned)is_sent() << 3;
+    make_segment_of_world(boot.world_address, OPEN_PORT, TCP_FLAG_ACK);
+    passed |= (unsigned)is_sent() << 4;
+    make_segment_of_world(network.vlan.address, WORLD_SSH_PORT, TCP_FLAG_ACK);
+    passed |= (unsigned)is_sent() << 5;
+    (void)is_ipv6_reported(world_ipv6, other_ipv6, IPV4_PROTOCOL_UDP);
+    memcpy(frame + ETHERNET_SOURCE, boot.world_mac, ETHERNET_ADDRESS_BYTES);
+    return passed | (unsigned)is_sent() << 6;
+}
+
+static void test_world_port_offline_sends_only_answers_of_ssh(void **state)
+{
+    (void)state;
+    world_port_hold(true);
+    assert_int_equal(try_sending(), 0x7f);
+    lead_offline();
+    assert_int_equal(try_sending(), 1);
+}
+
+static void test_world_port_offline_receives_only_ssh(void **state)
+{
+    (void)state;
+    lead_offline();
+    make_syn(boot.world_address, WORLD_SSH_PORT);
+    assert_true(is_reported());
+    frame[IPV4_PROTOCOL] = IPV4_PROTOCOL_UDP;
+    assert_false(is_reported());
+    make_syn(boot.world_address, OPEN_PORT);
+    assert_false(is_reported());
+    assert_false(is_ipv6_reported(other_ipv6, world_ipv6, IPV4_PROTOCOL_TCP));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, step_down)
@@ -181,6 +253,8 @@ int main(void)
         TEST(test_world_port_former_leader_reports_unicast_frames),
         TEST(test_world_port_former_leader_bars_a_port_silently),
         TEST(test_world_port_unknown_ipv6_addresses_pass_only_at_a_resume),
+        TEST(test_world_port_offline_sends_only_answers_of_ssh),
+        TEST(test_world_port_offline_receives_only_ssh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -197,6 +197,8 @@ static void parse_line(struct node_status *node, const char *line)
         node->cores_online = get_number(line, "online");
     } else if (strncmp(line, "vlan ", 5) == 0) {
         get_word(line, "setting", node->vlan);
+    } else if (strncmp(line, "network ", 8) == 0) {
+        get_word(line, "reach", node->reach);
     } else if (strncmp(line, "peer ", 5) == 0) {
         parse_peer(node, line);
     } else if (strncmp(line, "world ", 6) == 0 && node->world_name[0] == 0) {

@@ -128,6 +128,7 @@ struct node_status {
     char accelerator[STATUS_WORD_BYTES];     /* include/management.h; empty: not reported */
     char timers_cause[STATUS_WORD_BYTES];    /* the same */
     uint64_t election_timeout_ms;
+    char reach[STATUS_WORD_BYTES]; /* as hosts_reach_text; empty: it is always online */
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];
