@@ -176,7 +176,8 @@ static const struct command cmd_recover = {
     .summary = "recover a cluster that has lost most of its disks for good",
     .details = "The world resumes from the newest disk that is left. Later changes are lost, and "
                "connections end. All restore points are deleted. It is refused while a majority "
-               "of the nodes have their disks.",
+               "of the nodes have their disks. Exits with 3 if damage has cost data, also on a "
+               "single node.",
     .options = {&yes_option, &recover_force_option},
     .example = "recover demo",
     .refresh = REFRESH_ALWAYS,
