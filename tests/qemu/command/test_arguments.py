@@ -159,6 +159,7 @@ ARGUMENTS = {
                     for option in ("--world-address", "--gateway", "--resolver", "--mtu")} | {
         "--heartbeat": "fleet_operation timers_change_in_both_directions",
         "--election-timeout": "fleet_operation timers_change_in_both_directions",
+        "--online": "offline_clone until_it_goes_online",
         "--adaptive-timers": "DIR --adaptive-timers --heartbeat 20 => leave it out"},
     "network ports": {"RULE": "HOSTED 0 => invalid rule", "-o": "open_ports_command are_set"},
     "vlan": {"SETTING": "DIR 20:192.168.20.5/24 => for a cluster on hosts",
@@ -236,6 +237,7 @@ ARGUMENTS = {
                        "--dry-run": "incremental listed_pruned"},
     "restore": {"--backup": "compose.yaml NEW --backup 1 => not a directory",
                 "FILE": "missing NEW => missing", "--at": "DIR NEW --at 1 --folder-only => --at",
+                "--online": "missing NEW --folder-only --online => leave the other options out",
                 "--clone": "missing NEW --folder-only --clone => leave the other options out",
                 "--folder-only": "missing NEW --folder-only --accel tcg => --folder-only",
                 "--passphrase-file": "DIR NEW --at 1 --passphrase-file a => --passphrase-file",
