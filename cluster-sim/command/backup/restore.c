@@ -188,8 +188,8 @@ enum outcome restore_cluster(const struct restore_options *options)
                                    .consequence = "; nothing was restored"}};
     enum outcome outcome = backup_input_open(&heir.input);
     if (outcome == OUTCOME_OK && options->directory_only) {
-        outcome = restore_directory(options->file, options->directory, &heir.input.content,
-                                    heir.input.entry != NULL);
+        outcome = restore_directory(options->file, options->directory, options->current_host,
+                                    &heir.input.content, heir.input.entry != NULL);
     } else if (outcome == OUTCOME_OK) {
         outcome = create_heir(&heir);
         if (outcome == OUTCOME_OK) {

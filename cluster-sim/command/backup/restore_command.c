@@ -54,9 +54,19 @@ static enum outcome restore_command(const struct arguments *arguments)
         .clone = arguments_has(arguments, &clone_option),
         .online = arguments_has(arguments, &online_option),
         .directory_only = arguments_has(arguments, &directory_only_option),
+        .current_host = arguments_word(arguments, 2),
         .accel = place.accel,
         .hosts = place.hosts,
     };
+    if (options.current_host != NULL && !options.directory_only) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "`%s` is a HOST, which only --folder-only takes; a new cluster's are "
+                            "named with --hosts",
+                            options.current_host);
+    }
+    if (options.current_host != NULL && !hosts_is_name(options.current_host)) {
+        return outcome_fail(OUTCOME_USAGE, "`%s` is not a valid [USER@]HOST", options.current_host);
+    }
     if (outcome == OUTCOME_OK && arguments_has(arguments, &at_option)) {
         return create_explain_place(
             restore_from_point(&options, arguments_option(arguments, &at_option)), &place);
@@ -73,13 +83,14 @@ static enum outcome restore_command(const struct arguments *arguments)
 
 const struct command cmd_restore = {
     .name = "restore",
-    .form = "FILE DIR [OPTIONS]",
+    .form = "FILE DIR [HOST] [OPTIONS]",
     .summary = "create a cluster in DIR from the backup FILE",
     .details = "Its programs resume when it starts; their connections have ended. Without --clone "
                "it takes over the ssh keys of the original cluster, which must not run any more. "
                "A FILE of - is standard input. FILE may also be a repository of incremental "
                "backups. A clone is offline: it reaches nothing outside, and only port forwards "
-               "reach it. " HELP_RESTORE_POINT,
+               "reach it. With --folder-only, name a current HOST if all were replaced since the "
+               "backup. " HELP_RESTORE_POINT,
     .options = {&clone_option, &online_option, &backup_option, &at_option, &directory_only_option,
                 &passphrase_file_option, PLACE_OPTIONS},
     .example = "restore monday.save copy --clone",

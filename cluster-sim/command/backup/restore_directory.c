@@ -10,6 +10,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/nodes/roster/agent.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -20,6 +21,7 @@
 struct former {
     const struct backup_content *content;
     bool is_from_repository;
+    const char *host; /* a current one, or NULL */
     struct cluster cluster;
     struct roster roster; /* the cluster's present one, if the backup has a head */
 };
@@ -32,8 +34,8 @@ static const char *check_roster(const struct roster *roster, const struct roster
 }
 
 /* Agents are not authenticated here, and the backup may name administrators who were revoked since.
- * So most of the hosts that answer must send the same roster. */
-static enum outcome fetch_roster(struct former *former, const char *file)
+ * So most of the hosts that answer must send the same roster. NULL, or why it is refused. */
+static const char *ask_hosts(struct former *former)
 {
     static struct roster offers[COMMAND_NODES_MAX + 1];
     const struct cluster *cluster = &former->cluster;
@@ -60,11 +62,34 @@ static enum outcome fetch_roster(struct former *former, const char *file)
             refusal = check_roster(&former->roster, &former->content->roster);
         }
     }
+    return refusal;
+}
+
+/* A backup from before the first roster has no head. Then roster_client_adopt makes the check. */
+static const char *ask_named_host(struct former *former)
+{
+    static char reason[REASON_BYTES_MAX];
+    if (agent_roster_search(&former->cluster, former->host, &former->roster, reason) != STATUS_OK) {
+        return reason;
+    }
+    return former->cluster.generation != 0 ? check_roster(&former->roster, &former->content->roster)
+                                           : NULL;
+}
+
+static enum outcome fetch_roster(struct former *former, const char *file)
+{
+    const char *refusal = former->host != NULL ? ask_named_host(former) : ask_hosts(former);
+    if (refusal != NULL && former->host != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "cannot get the cluster's roster from %s: %s; name another HOST, or "
+                            "none if the nodes have not changed since the backup",
+                            former->host, refusal);
+    }
     if (refusal != NULL) {
         return outcome_fail(
             OUTCOME_FAILED,
             "cannot get the cluster's roster from the hosts named in %s: %s; switch "
-            "its members on and removed hosts off, or take a later backup",
+            "its members on and removed hosts off, or name a current HOST after DIR",
             file, refusal);
     }
     if (roster_find_admin(&former->roster.head, former->content->facts.ssh.owner_key) == NULL) {
@@ -123,7 +148,24 @@ static int remove_first_disks(void *context, const struct cluster *cluster,
                : file_write(ROSTER_PENDING_FILE, &former->roster, sizeof former->roster);
 }
 
-enum outcome restore_directory(const char *file, const char *directory,
+/* Only an agent's answer shows that the directory leads to the cluster. */
+static enum outcome confirm(struct cluster *cluster)
+{
+    static struct cluster_status status;
+    TRY(roster_client_refresh(cluster, &status));
+    if (roster_client_is_unconfirmed(cluster, &status)) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "%s is back, but none of its hosts answers; if they are off, switch "
+                            "them on; if all were replaced, remove it, and name a current HOST "
+                            "after it",
+                            cluster->shown);
+    }
+    progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
+             command_name(), cluster->shown);
+    return OUTCOME_OK;
+}
+
+enum outcome restore_directory(const char *file, const char *directory, const char *host,
                                const struct backup_content *content, bool is_from_repository)
 {
     static struct former former;
@@ -138,6 +180,7 @@ enum outcome restore_directory(const char *file, const char *directory,
                             shown);
     }
     former.content = content;
+    former.host = host;
     former.is_from_repository = is_from_repository;
     text_copy(text, sizeof text, content->lines);
     if (!cluster_parse(&former.cluster, text) || !placement_of(&former.cluster)->has_agents) {
@@ -166,12 +209,13 @@ enum outcome restore_directory(const char *file, const char *directory,
         .hosts = former.cluster.hosts,
         .heritage = &heritage,
     };
-    TRY(former.cluster.generation != 0 ? fetch_roster(&former, shown) : OUTCOME_OK);
+    const bool has_head = former.cluster.generation != 0;
+    TRY(has_head || host != NULL ? fetch_roster(&former, shown) : OUTCOME_OK);
     TRY(create_cluster(&options));
     TRY(cluster_enter(&former.cluster, ".")); /* create_cluster ends in the new directory */
+    text_shell_word(former.cluster.shown, sizeof former.cluster.shown, directory);
     TRY(roster_adopt_resume(&former.cluster));
-    text_shell_word(shown, sizeof shown, directory);
-    progress("the directory is back, and its cluster runs on as it was; check it: %s status %s",
-             command_name(), shown);
-    return OUTCOME_OK;
+    TRY(!has_head && host != NULL ? roster_client_adopt(&former.cluster, &former.roster, host)
+                                  : OUTCOME_OK);
+    return confirm(&former.cluster);
 }

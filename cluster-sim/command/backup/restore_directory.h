@@ -9,8 +9,9 @@
 #include "cluster-sim/command/disks/backup_content.h"
 
 /* Create `directory` atomically. `file` is the backup's name, for messages. FAILED, reported: the
- * backup includes no directory, or it cannot be created. */
-MUST_CHECK enum outcome restore_directory(const char *file, const char *directory,
+ * backup includes no directory, or it cannot be created. DEGRADED, reported: it exists, but none of
+ * its hosts answers. `host`, unless NULL, is asked for the roster in place of the backup's hosts. */
+MUST_CHECK enum outcome restore_directory(const char *file, const char *directory, const char *host,
                                           const struct backup_content *content,
                                           bool is_from_repository);
 

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/placement.h"
@@ -45,7 +46,8 @@ static bool is_wanted(const struct arguments *arguments, const char *host)
     return wanted;
 }
 
-static enum outcome check_hosts(const struct cluster *cluster, const struct arguments *arguments)
+/* The first HOST that DIR does not know, or NULL. */
+static const char *find_stranger(const struct cluster *cluster, const struct arguments *arguments)
 {
     for (int at = 1; at < arguments->word_count; at++) {
         bool is_known = false;
@@ -53,16 +55,41 @@ static enum outcome check_hosts(const struct cluster *cluster, const struct argu
             is_known |= names_host(arguments->words[at], cluster->hosts.names[node - 1]);
         }
         if (!is_known) {
-            return outcome_fail(OUTCOME_NOT_FOUND,
-                                "`%s` is none of the hosts of %s; they are in %s/cluster",
-                                arguments->words[at], cluster->shown, cluster->shown);
+            return arguments->words[at];
         }
     }
-    return OUTCOME_OK;
+    return NULL;
+}
+
+static enum outcome check_hosts(const struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *stranger = find_stranger(cluster, arguments);
+    return stranger == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_NOT_FOUND,
+                              "`%s` is none of the hosts of %s; they are in %s/cluster", stranger,
+                              cluster->shown, cluster->shown);
+}
+
+/* All hosts that DIR knows may have been replaced. Then `host` can name the present ones. */
+static enum outcome ask_stranger(struct cluster *cluster, const char *host)
+{
+    static struct roster roster;
+    char reason[REASON_BYTES_MAX];
+    if (host == NULL || status.leader != 0 || !hosts_is_name(host)) {
+        return OUTCOME_OK;
+    }
+    if (agent_roster_search(cluster, host, &roster, reason) != STATUS_OK) {
+        progress("no roster from %s: %s", host, reason);
+        return OUTCOME_OK;
+    }
+    TRY(roster_client_adopt(cluster, &roster, host));
+    return roster_client_refresh(cluster, &status);
 }
 
 /* Before the first node was seen, no host has anything to lose. */
-static enum outcome refresh(struct cluster *cluster, bool force, node_set *known)
+static enum outcome refresh(struct cluster *cluster, const struct arguments *arguments, bool force,
+                            node_set *known)
 {
     *known = 0;
     FOR_EACH_NODE (node, cluster->members) {
@@ -76,6 +103,7 @@ static enum outcome refresh(struct cluster *cluster, bool force, node_set *known
             background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "reload");
         (void)reloaded;
         TRY(roster_client_refresh(cluster, &status));
+        TRY(ask_stranger(cluster, find_stranger(cluster, arguments)));
         if (!force) {
             node_settings_refresh(cluster, &status, false);
         }
@@ -125,7 +153,7 @@ static enum outcome deploy_machine(struct cluster *cluster, unsigned node,
 }
 
 /* `nodes` have run before. Those whose hosts are blank now may still exist on other machines. */
-static enum outcome revoke_hosts(struct cluster *cluster, node_set nodes)
+static enum outcome revoke_hosts(struct cluster *cluster, node_set nodes, bool force)
 {
     node_set blank = 0;
     FOR_EACH_NODE (node, nodes) {
@@ -135,6 +163,16 @@ static enum outcome revoke_hosts(struct cluster *cluster, node_set nodes)
             members_warn_unrevoked(node, "its host has a release before 0.14");
         }
         blank |= content == HOST_BLANK ? node_set_of(node) : 0;
+    }
+    if (blank != 0 && !force && roster_client_is_unconfirmed(cluster, &status)) {
+        return outcome_fail(
+            OUTCOME_FAILED,
+            "deploy refused: %s has lost its node, and no agent confirms that %s is "
+            "current; nothing was changed; switch on or deploy another host first; "
+            "if all were replaced, name a current one: %s deploy %s HOST; to "
+            "install a blank node anyway, add --force",
+            placement_host(cluster, node_set_next(blank, 0)), cluster->shown, command_name(),
+            cluster->shown);
     }
     return blank != 0 ? members_revoke(cluster, &status, blank, MACHINE_HOSTED) : OUTCOME_OK;
 }
@@ -184,7 +222,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     node_set known;
     TRY(install_options_parse(arguments, (unsigned)arguments->word_count - 1, &options));
     options.force = arguments_has(arguments, &force_option);
-    TRY(refresh(cluster, options.force, &known));
+    TRY(refresh(cluster, arguments, options.force, &known));
     TRY(check_hosts(cluster, arguments));
     const node_set nodes = select_nodes(cluster, arguments);
     if (options.code != NULL) {
@@ -194,7 +232,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
         TRY(agents_require_current(cluster, &status, "deploy", true));
         TRY(revise_accel(cluster, nodes));
     }
-    TRY(revoke_hosts(cluster, nodes & known));
+    TRY(revoke_hosts(cluster, nodes & known, options.force));
     TRY(settle_port(cluster, arguments));
     FOR_EACH_NODE (node, nodes) {
         const enum outcome outcome = hosted_install(cluster, node, options.bridge, options.force);
@@ -215,7 +253,8 @@ const struct command cmd_deploy = {
     .details = "For a cluster that was created with --hosts. Runs `node install` over ssh on each "
                "HOST, or "
                "on all hosts if none is named. Each host needs eidolon, and a login as root or "
-               "sudo without a password. It refuses if DIR is an outdated copy. A node that has "
+               "sudo without a password. It refuses if DIR is an outdated copy; if all its hosts "
+               "were replaced, a current HOST updates it. A node that has "
                "run before gets a new key on a blank machine. With --code, it "
                "writes the node HOST and the cluster's keys to a disk of a machine that was booted "
                "from `image --generic`, and waits until the node answers.",

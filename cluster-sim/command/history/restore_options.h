@@ -14,6 +14,7 @@ struct restore_options {
     bool clone;                  /* the original still runs: generate new ssh keys */
     bool online;                 /* a clone may reach the network */
     bool directory_only;         /* only rebuild DIR for a cluster that runs on hosts */
+    const char *current_host;    /* with that: it has the roster; NULL: the backup's hosts have */
     unsigned accel;              /* enum accel */
     struct hosts hosts;          /* count 0: all nodes on this machine */
 };

@@ -238,6 +238,7 @@ ARGUMENTS = {
     "restore": {"--backup": "compose.yaml NEW --backup 1 => not a directory",
                 "FILE": "missing NEW => missing", "--at": "DIR NEW --at 1 --folder-only => --at",
                 "--online": "missing NEW --folder-only --online => leave the other options out",
+                "HOST": "missing NEW a => only --folder-only takes",
                 "--clone": "missing NEW --folder-only --clone => leave the other options out",
                 "--folder-only": "missing NEW --folder-only --accel tcg => --folder-only",
                 "--passphrase-file": "DIR NEW --at 1 --passphrase-file a => --passphrase-file",

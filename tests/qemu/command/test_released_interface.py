@@ -33,7 +33,9 @@ def help_facts():
     for usage in re.findall(r"^usage: eidolon (.*(?:\n .*)*)", text, re.M):
         usage = " ".join(usage.split())
         command = re.match(r"[a-z-]+( [a-z-]+\b)?", usage)[0]
-        yield f"usage {' '.join(OPTION.sub('', usage).split())}"
+        words = " ".join(OPTION.sub("", usage).split())
+        yield f"usage {words}"
+        yield "usage " + re.sub(r" \[[A-Z]+\]$", "", words)  # an optional word breaks no caller
         for option, values in OPTION.findall(usage):
             for value in values.split("|"):
                 yield f"option {command} {option} {value}".rstrip()

@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/owner_client.h"
+#include "cluster-sim/command/nodes/agents/port.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/roster.h"
 
@@ -78,6 +79,33 @@ enum status agent_roster_fetch(const char *host, unsigned port, struct roster *o
                                char reason[REASON_BYTES_MAX])
 {
     return visit(host, port, &(struct exchange){"agent roster", NULL, out, 0}, reason);
+}
+
+static enum status fetch_own(const struct cluster *cluster, const char *host, unsigned port,
+                             struct roster *out, char reason[REASON_BYTES_MAX])
+{
+    const enum status status = agent_roster_fetch(host, port, out, reason);
+    if (status == STATUS_OK && memcmp(out->head.cluster_id, cluster->id, sizeof cluster->id) != 0) {
+        text_copy(reason, REASON_BYTES_MAX, "its agent belongs to another cluster");
+        return STATUS_FOREIGN;
+    }
+    return status;
+}
+
+/* A node gets another port only if the cluster's is in use, so the search ends at a free one. */
+enum status agent_roster_search(const struct cluster *cluster, const char *host, struct roster *out,
+                                char reason[REASON_BYTES_MAX])
+{
+    const enum status first = fetch_own(cluster, host, cluster->hosts.agent_port, out, reason);
+    enum status status = first;
+    char later[REASON_BYTES_MAX];
+    for (unsigned port = COMMAND_AGENT_PORT;
+         port < COMMAND_AGENT_PORT + AGENT_PORT_CHOICES && status != STATUS_OK &&
+         status != STATUS_CLOSED && status != STATUS_TIMED_OUT;
+         port++) {
+        status = fetch_own(cluster, host, port, out, later);
+    }
+    return status == STATUS_OK ? status : first;
 }
 
 enum status agent_roster_give(const char *host, unsigned port, const struct roster *roster,

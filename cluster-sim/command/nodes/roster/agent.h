@@ -6,6 +6,7 @@
 #ifndef EIDOLON_COMMAND_NODES_AGENT_ROSTER_H
 #define EIDOLON_COMMAND_NODES_AGENT_ROSTER_H
 
+#include "cluster-sim/command/state/cluster.h"
 #include "include/roster.h"
 #include "include/status.h"
 
@@ -14,6 +15,11 @@
  * NOT_FOUND: the agent has none. CORRUPT: the reply is no roster. */
 MUST_CHECK enum status agent_roster_fetch(const char *host, unsigned port, struct roster *out,
                                           char reason[REASON_BYTES_MAX]);
+
+/* The same from a host that `cluster` may not know: at the cluster's port, or else at another that
+ * `node add` may have chosen there. FOREIGN: another cluster has its port. */
+MUST_CHECK enum status agent_roster_search(const struct cluster *cluster, const char *host,
+                                           struct roster *out, char reason[REASON_BYTES_MAX]);
 
 /* Give it a committed roster. OK: it has stored this generation or a later one. REFUSED. */
 MUST_CHECK enum status agent_roster_give(const char *host, unsigned port,

@@ -154,6 +154,30 @@ static bool update_monitor(const struct cluster *cluster, const struct cluster_s
     return is_changed;
 }
 
+static enum outcome adopt(struct cluster *cluster, const struct roster *roster)
+{
+    TRY(roster_adopt(cluster, roster));
+    progress("%s was out of date; it now has the cluster's current nodes and keys", cluster->shown);
+    return OUTCOME_OK;
+}
+
+enum outcome roster_client_adopt(struct cluster *cluster, const struct roster *roster,
+                                 const char *host)
+{
+    struct roster_head known;
+    TRY(roster_file_head(cluster, &known));
+    const char *refusal = roster->head.generation > known.generation
+                              ? roster_check_later(roster, &known)
+                              : "it is not later than that directory's";
+    if (refusal != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s cannot take the roster of %s: %s; name a current host, or see: %s "
+                            "help admin",
+                            cluster->shown, host, refusal, command_name());
+    }
+    return adopt(cluster, roster);
+}
+
 static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_status *status)
 {
     static struct offers offers;
@@ -188,9 +212,7 @@ static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_s
             "so one may be forged; get a current directory: %s help admin",
             cluster->shown, command_name());
     }
-    TRY(roster_adopt(cluster, &offers.of[chosen]));
-    progress("%s was out of date; it now has the cluster's current nodes and keys", cluster->shown);
-    return OUTCOME_OK;
+    return adopt(cluster, &offers.of[chosen]);
 }
 
 enum outcome roster_client_refresh(struct cluster *cluster, struct cluster_status *status)
@@ -213,6 +235,16 @@ enum outcome roster_client_refresh(struct cluster *cluster, struct cluster_statu
         status_collect(cluster, status);
     }
     return outcome;
+}
+
+bool roster_client_is_unconfirmed(const struct cluster *cluster,
+                                  const struct cluster_status *status)
+{
+    bool all_silent = true;
+    FOR_EACH_NODE (node, cluster->members) {
+        all_silent &= status->nodes[node].host_silent;
+    }
+    return all_silent;
 }
 
 static enum outcome update(struct cluster *cluster, bool takes_settings)

@@ -16,6 +16,15 @@ struct owner_client;
 MUST_CHECK enum outcome roster_client_refresh(struct cluster *cluster,
                                               struct cluster_status *status);
 
+/* After a refresh: has no agent answered, so that DIR may be out of date? */
+bool roster_client_is_unconfirmed(const struct cluster *cluster,
+                                  const struct cluster_status *status);
+
+/* Adopt the roster that agent_roster_search has found on `host`, which the user has named because
+ * none of DIR's hosts is left. FAILED: it is not later than DIR's, or DIR cannot verify it. */
+MUST_CHECK enum outcome roster_client_adopt(struct cluster *cluster, const struct roster *roster,
+                                            const char *host);
+
 /* Bring DIR up to date at the start of a command: its roster, and then its settings
  * (node_settings_refresh). Does nothing before any node was installed. */
 MUST_CHECK enum outcome roster_client_update(struct cluster *cluster);
