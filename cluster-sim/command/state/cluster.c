@@ -32,7 +32,7 @@ const char *node_list(char text[NODE_LIST_BYTES], node_set nodes)
 {
     size_t used = 0;
     text[0] = 0;
-    if (nodes != 0 && nodes == node_set_up_to(node_set_count(nodes))) {
+    if (node_set_count(nodes) > 1 && nodes == node_set_up_to(node_set_count(nodes))) {
         (void)snprintf(text, NODE_LIST_BYTES, "1 to %u", node_set_count(nodes));
         return text;
     }
