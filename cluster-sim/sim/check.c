@@ -246,6 +246,12 @@ static void note_moments(struct sim_node *node, const struct group_facts *group)
 void sim_check_node(struct sim_node *node)
 {
     struct sim *sim = node->sim;
+    if (sim->forks.is_watched) {
+        sim_forks_turn(node);
+    }
+    if (sim->forks.is_unguarded) {
+        return;
+    }
     if (sim->rosters.are_used) {
         sim_check_roster(node);
     }

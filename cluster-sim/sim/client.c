@@ -126,6 +126,9 @@ void sim_world_frame_out(struct sim_node *node, const void *frame, size_t bytes)
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_NO_TEAR, "NO-TEAR node %u: a frame left that is none of the program's", node->number);
         return;
     }
+    if (sim->forks.is_unguarded) {
+        return; /* answers may contradict each other now */
+    }
     if (world_committed_record(node->node->world)->epoch < sim->past.epoch) {
         return; /* a former host has learnt late that it was committed before the world went back */
     }

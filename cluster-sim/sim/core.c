@@ -32,6 +32,15 @@ uint64_t sim_below(struct sim *sim, uint64_t bound)
     return bound == 0 ? 0 : sim_random(sim) % bound;
 }
 
+unsigned sim_pick(struct sim *sim, node_set set)
+{
+    unsigned node = node_set_next(set, 0);
+    for (uint64_t skip = sim_below(sim, node_set_count(set)); skip > 0; skip--) {
+        node = node_set_next(set, node);
+    }
+    return node;
+}
+
 bool sim_chance(struct sim *sim, unsigned percent)
 {
     return sim_below(sim, 100) < percent;

@@ -2,7 +2,8 @@
  *
  * DURABLE speaks of a minority of such disks, so no more are damaged at a time, and only while all others are voters with everything. A node whose
  * disk forgot without being blank comes back only when the others have all that it acknowledged and agree on a term: what nobody but the
- * forgotten disk can know, no protocol could bring back (a lost ack of {leader, liar} with the leader off). From there on NO-AMNESIA must hold. */
+ * forgotten disk can know, no protocol could bring back (a lost ack of {leader, liar} with the leader off). From there on NO-AMNESIA must hold.
+ * rollbacks.c has such faults without these guards. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
@@ -121,7 +122,7 @@ void sim_return(struct sim_node *node)
     struct sim *sim = node->sim;
     CHECK(!sim_alive(node));
     bool forgot = node->damaged && node->known_id == node->damaged_id && node->known_last_index != 0;
-    if (!forgot || others_have_all(sim, node)) {
+    if (!forgot || sim->forks.is_unguarded || others_have_all(sim, node)) {
         sim_boot(node);
     } else {
         sim_at(sim, RETURN_RETRY_MS * SIM_MS, return_event, node, node->life);

@@ -427,7 +427,6 @@ static void copy_sparsely(uint8_t *to, const uint8_t *from, uint64_t size)
 
 void sim_disk_keep_copy(struct sim_node *node)
 {
-    CHECK(!sim_alive(node));
     if (node->disk.older == NULL) {
         node->disk.older = map_bytes(node->sim->disk_bytes);
     }

@@ -77,6 +77,10 @@ static const struct scenario {
      .script = sim_rosters_run},
     {.name = "rosters-aimed", .faults = "none", .pause_ms = 4000, .rosters = true,
      .script = sim_rosters_run},
+    {.name = "rollbacks", .faults = "none", .pause_ms = 1000, .rosters = true,
+     .script = sim_rollbacks_run},
+    {.name = "cut-logs", .faults = "none", .pause_ms = 1000, .rosters = true,
+     .script = sim_cut_logs_run},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
@@ -144,7 +148,7 @@ static void print_usage(FILE *to)
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
                     "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD,\n"
-                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES\n");
+                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES, 26 KEPT\n");
 }
 
 static int usage(const char *what)
@@ -255,6 +259,7 @@ void sim_destroy(struct sim *run)
     }
     sim_net_destroy(run);
     sim_clocks_destroy(run);
+    sim_forks_destroy(run);
     for (unsigned i = 0; i < SIM_TRACE_LINES; i++) {
         free(run->lines[i]);
     }
@@ -358,7 +363,9 @@ static int run_seed(const struct options *options, uint64_t seed)
     if (scenario->script != NULL) {
         scenario->script(&sim);
     }
-    sim_run(&sim);
+    if (!sim.forks.is_watched) {
+        sim_run(&sim);
+    }
     sim_failover_print(&sim);
     double took = cpu_seconds() - started;
     int code = sim.failed;
@@ -377,6 +384,7 @@ static int run_seed(const struct options *options, uint64_t seed)
         if (sim.rosters.are_used) {
             sim_rosters_print(&sim);
         }
+        sim_forks_print(&sim);
         if (sim.moments) {
             printf(", %llu rewinds", (unsigned long long)sim.past.rewinds);
         }

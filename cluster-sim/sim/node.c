@@ -83,6 +83,7 @@ static void node_log_line(void *context, enum log_level level, const char *line)
     if (level != LOG_DEBUG) {
         sim_note(node->sim, node->number, "%s", line);
         sim_moments_line(node, line);
+        sim_forks_line(node, line);
         judge_line(node, line);
     }
 }
@@ -151,7 +152,8 @@ void sim_boot_later(struct sim_node *node, uint64_t delay_ns)
 static void look_after(struct sim_node *node)
 {
     bool failed = node->node->disk == STORE_DISK_OK && node->node->group->disk_failed;
-    if (node_is_removed(node->node) || (node_awaits_repair(node->node) && node->damaged)) {
+    if (node_is_removed(node->node) || (node_awaits_repair(node->node) && (node->damaged || node->member.is_new)) ||
+        (node->sim->forks.is_unguarded && node->node->disk == STORE_DISK_CORRUPT)) {
         return; /* there is nothing that an operator could do for it */
     }
     if (node->node->disk != STORE_DISK_OK || failed) {
@@ -233,6 +235,7 @@ void sim_boot(struct sim_node *node)
         return;
     }
     sim_roster_refresh(node);
+    sim_forks_boot(node);
     node->life++;
     const bool has_last_words = node->restart_asked;
     node->restart_asked = false;

@@ -92,7 +92,7 @@ void sim_roster_refresh(struct sim_node *node)
     const bool is_needed = old->generation < sim->rosters.admin_generation ||
                            node->boot.node_count == 1 || node_set_count(roster_members(old)) == 1;
     if (sim->rosters.newest.head.generation > 0 && sim_has_key(node) &&
-        (is_needed || sim_chance(sim, 10))) {
+        !node->timeline.has_old_boot_module && (is_needed || sim_chance(sim, 10))) {
         write_boot_module(node);
     }
 }

@@ -16,16 +16,6 @@ static node_set with_role(const struct sim *sim, enum roster_role role)
     return roster_with_role(&sim->rosters.draft.head, role);
 }
 
-/* `set` is not empty. */
-static unsigned pick(struct sim *sim, node_set set)
-{
-    unsigned node = node_set_next(set, 0);
-    for (uint64_t skip = sim_below(sim, node_set_count(set)); skip > 0; skip--) {
-        node = node_set_next(set, node);
-    }
-    return node;
-}
-
 /* --- Changes --- */
 
 static void draft_roles(struct sim *sim, struct roster_draft *draft)
@@ -67,7 +57,7 @@ static void propose_roles(struct sim *sim)
 static void propose_anything(struct sim *sim, unsigned command)
 {
     struct roster_draft draft = sim->rosters.draft;
-    const unsigned node = pick(sim, roster_staying(&draft.head));
+    const unsigned node = sim_pick(sim, roster_staying(&draft.head));
     const uint64_t choice = sim_below(sim, 100);
     enum sim_signer signer = SIM_SIGNER_ADMIN;
     draft.head.spare_after_s = 1 + (uint32_t)sim_below(sim, SPARE_AFTER_S);
@@ -145,28 +135,11 @@ static void tidy_up(struct sim *sim)
 
 /* --- Aimed faults --- */
 
-static void switch_off(struct sim *sim, node_set nodes)
-{
-    FOR_EACH_NODE (node, nodes) {
-        sim_note(sim, node, "FAULT power off");
-        sim_power_off(&sim->nodes[node]);
-    }
-}
-
-static void switch_on(struct sim *sim, node_set nodes)
-{
-    FOR_EACH_NODE (node, nodes) {
-        if (sim->failed == 0 && !sim_alive(&sim->nodes[node])) {
-            sim_boot(&sim->nodes[node]);
-        }
-    }
-}
-
 static node_set pick_minority(struct sim *sim)
 {
     node_set nodes = 0;
     while (node_set_count(nodes) < (node_set_count(sim->rosters.voters) - 1) / 2) {
-        nodes |= node_set_of(pick(sim, sim->rosters.voters));
+        nodes |= node_set_of(sim_pick(sim, sim->rosters.voters));
     }
     return nodes;
 }
@@ -210,7 +183,7 @@ static void kill_leader_during_change(struct sim *sim)
         return;
     }
     script_pass_ms(sim, sim_below(sim, sim_chance(sim, 50) ? 5 : 120));
-    switch_off(sim, node_set_of(rosters->victim));
+    script_switch_off(sim, node_set_of(rosters->victim));
     if (node_set_count(rosters->voters) >= 3 && node_set_count(with_role(sim, ROSTER_VOTER)) >= 3) {
         expect_answers(sim, "the world survives its leader's death during a change");
     }
@@ -220,15 +193,15 @@ static void kill_leader_during_change(struct sim *sim)
 static void change_without_minority(struct sim *sim)
 {
     const node_set away = pick_minority(sim);
-    switch_off(sim, away);
+    script_switch_off(sim, away);
     script_pass_ms(sim, 1000);
     propose_roles(sim);
     const bool is_done = wait_reached(sim, 4000);
     expect_answers(sim, "the world survives a change while a minority is down");
     if (is_done && with_role(sim, ROSTER_SPARE) == 0) {
         const node_set next = pick_minority(sim);
-        switch_off(sim, next);
-        switch_on(sim, away & ~next);
+        script_switch_off(sim, next);
+        script_switch_on(sim, away & ~next);
         expect_answers(sim, "a voter that has missed a change counts for the quorum");
     }
 }
@@ -238,15 +211,15 @@ static void meet_unknown_voter(struct sim *sim)
 {
     struct roster_draft draft = sim->rosters.draft;
     const node_set away = pick_minority(sim);
-    const unsigned newcomer = pick(sim, with_role(sim, ROSTER_NONE));
-    switch_off(sim, away);
-    draft.head.nodes[pick(sim, sim->rosters.voters & ~away) - 1].role = ROSTER_LEAVING;
+    const unsigned newcomer = sim_pick(sim, with_role(sim, ROSTER_NONE));
+    script_switch_off(sim, away);
+    draft.head.nodes[sim_pick(sim, sim->rosters.voters & ~away) - 1].role = ROSTER_LEAVING;
     draft.head.nodes[newcomer - 1].role = ROSTER_VOTER;
     sim_draft_new_key(sim, &draft, newcomer, true);
     (void)sim_roster_propose(sim, 0, &draft, SIM_SIGNER_ADMIN);
     script_await(sim, is_reached, SETTLE_MS, "a voter is replaced while another is down");
-    switch_off(sim, node_set_up_to(sim->node_count) & ~node_set_of(newcomer));
-    switch_on(sim, away);
+    script_switch_off(sim, node_set_up_to(sim->node_count) & ~node_set_of(newcomer));
+    script_switch_on(sim, away);
     expect_answers(sim, "a node learns the roster without a leader or a link");
 }
 
@@ -262,7 +235,7 @@ static void use_spare(struct sim *sim)
     FOR_EACH_NODE (node, sim_members(sim)) {
         script_request(&sim->nodes[node], "roster suspend-spare 4");
     }
-    switch_off(sim, first);
+    script_switch_off(sim, first);
     script_pass_ms(sim, SPARE_AFTER_S * 1000 + 1500);
     script_require(sim, rosters->voters == voters, "a suspended spare waits");
     script_pass_ms(sim, 2000);
@@ -270,11 +243,11 @@ static void use_spare(struct sim *sim)
     script_require(sim, (swapped & first) == 0 && node_set_count(swapped) == 3,
                    "a spare replaces a silent voter");
     if (sim_chance(sim, 50)) {
-        switch_off(sim, pick_minority(sim));
+        script_switch_off(sim, pick_minority(sim));
         expect_answers(sim, "with a spare, the world survives two deaths in turn");
         return;
     }
-    switch_on(sim, first);
+    script_switch_on(sim, first);
     expect_health(sim);
     script_pass_ms(sim, 500);
     script_require(sim, rosters->voters == swapped, "the voter returns as the spare");
@@ -284,7 +257,7 @@ static void keep_restore_point_with_bare_majority(struct sim *sim)
 {
     struct sim_past *past = &sim->past;
     const unsigned long long token = ++past->token;
-    switch_off(sim, (sim_members(sim) & ~sim->rosters.voters) | pick_minority(sim));
+    script_switch_off(sim, (sim_members(sim) & ~sim->rosters.voters) | pick_minority(sim));
     (void)snprintf(past->line, sizeof past->line, "moments keep %llu m%llu", token, token);
     script_await(sim, sim_moments_ask, OUTAGE_MS, "most voters suffice for a restore point");
 }
@@ -294,9 +267,9 @@ static void revoke_needed_voter(struct sim *sim)
 {
     struct roster_draft draft = sim->rosters.draft;
     const node_set voters = sim->rosters.voters, away = pick_minority(sim);
-    switch_off(sim, (sim_members(sim) & ~voters) | away);
+    script_switch_off(sim, (sim_members(sim) & ~voters) | away);
     script_pass_ms(sim, 1000);
-    sim_draft_new_key(sim, &draft, pick(sim, voters & ~away), true);
+    sim_draft_new_key(sim, &draft, sim_pick(sim, voters & ~away), true);
     (void)sim_roster_propose(sim, 0, &draft, SIM_SIGNER_ADMIN);
     script_pass_ms(sim, 500);
     sim->rosters.proposals[0].head.generation = 0;
@@ -332,7 +305,7 @@ static void aimed_round(struct sim *sim)
     } else {
         kill_leader_during_change(sim);
     }
-    switch_on(sim, node_set_up_to(sim->node_count));
+    script_switch_on(sim, node_set_up_to(sim->node_count));
     script_pass_ms(sim, 1000);
     expect_health(sim);
     script_await(sim, all_hold_restore_points, SETTLE_MS, "restore points reach all newcomers");

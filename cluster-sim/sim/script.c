@@ -71,14 +71,19 @@ static bool answers(struct sim_node *node, const char *request, const char *text
     return text == NULL;
 }
 
+bool script_has_status(struct sim_node *node, const char *text)
+{
+    return answers(node, "status", text);
+}
+
 void script_expect_status(struct sim_node *node, const char *text)
 {
-    script_require(node->sim, answers(node, "status", text), text);
+    script_require(node->sim, script_has_status(node, text), text);
 }
 
 void script_expect_no_status(struct sim_node *node, const char *text)
 {
-    script_require(node->sim, !answers(node, "status", text),
+    script_require(node->sim, !script_has_status(node, text),
                    "a condition is absent without its cause");
 }
 
@@ -95,6 +100,23 @@ void script_move_to(struct sim_node *node, uint64_t ms)
     script_request(script_leader(sim), request);
     script_pass_ms(sim, ms);
     script_require(sim, script_leader(sim) == node, "a move reaches its target");
+}
+
+void script_switch_off(struct sim *sim, node_set nodes)
+{
+    FOR_EACH_NODE (node, nodes) {
+        sim_note(sim, node, "FAULT power off");
+        sim_power_off(&sim->nodes[node]);
+    }
+}
+
+void script_switch_on(struct sim *sim, node_set nodes)
+{
+    FOR_EACH_NODE (node, nodes) {
+        if (sim->failed == 0 && !sim_alive(&sim->nodes[node])) {
+            sim_boot(&sim->nodes[node]);
+        }
+    }
 }
 
 void script_cut_all_power(struct sim *sim)

@@ -19,6 +19,7 @@ void script_await_health(struct sim *sim);
 /* In that time so many terms begin, and then the world runs. */
 void script_expect_moves(struct sim *sim, uint64_t moves, uint64_t ms, const char *what);
 /* A line of the node's status has `text`, or none has. */
+bool script_has_status(struct sim_node *node, const char *text);
 void script_expect_status(struct sim_node *node, const char *text);
 void script_expect_no_status(struct sim_node *node, const char *text);
 
@@ -26,6 +27,8 @@ void script_expect_no_status(struct sim_node *node, const char *text);
 void script_request(struct sim_node *node, const char *request);
 /* A planned move. `ms` later that node must lead. */
 void script_move_to(struct sim_node *node, uint64_t ms);
+void script_switch_off(struct sim *sim, node_set nodes);
+void script_switch_on(struct sim *sim, node_set nodes);
 void script_cut_all_power(struct sim *sim);
 
 /* The scenarios, each in the file of its name. */

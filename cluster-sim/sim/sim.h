@@ -6,7 +6,7 @@
  * program in the world; client.c its clients outside and what they remember; fault.c, damage.c, aim.c, half_dead.c what goes wrong and when;
  * check.c, clock.c, raft.c, promise.c, settle.c the invariants; restore_points.c the world's past;
  * failover.c, stalls.c the speed and the accuracy of failure detection; paging.h lists the files for paging,
- * rosters.h those for changing members, cores.h those for several cores. */
+ * rosters.h those for changing members, cores.h those for several cores, forks.h those for disks that go back in time. */
 #ifndef EIDOLON_CLUSTER_SIM_SIM_H
 #define EIDOLON_CLUSTER_SIM_SIM_H
 
@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/sim/cores.h"
+#include "cluster-sim/sim/forks.h"
 #include "cluster-sim/sim/lan.h"
 #include "cluster-sim/sim/paging.h"
 #include "cluster-sim/sim/rosters.h"
@@ -42,7 +43,7 @@ enum {
 /* Exit codes; 10 + k is invariant k. */
 enum sim_invariant {
     SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY,
-    SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER, SIM_CORES,
+    SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER, SIM_CORES, SIM_KEPT,
 };
 enum { SIM_EXIT_OK = 0, SIM_EXIT_USAGE = 1, SIM_EXIT_LIVENESS = 2, SIM_EXIT_CRASH = 3, SIM_EXIT_INVARIANT = 10 };
 
@@ -191,6 +192,7 @@ struct sim_node {
     uint8_t *rights;
     struct sim_site site;
     struct sim_member member;
+    struct sim_timeline timeline;
     struct sim_pool pool;
     struct sim_survey survey;
     struct spaces *spaces;           /* of its present life; NULL: the scenario has none */
@@ -276,6 +278,7 @@ struct sim {
     unsigned node_count, faults;
     unsigned first_count;            /* installed at first; below node_count only with rosters */
     struct sim_rosters rosters;
+    struct sim_forks forks;
     uint64_t disk_bytes;             /* of each node */
     uint64_t world_bytes;
     void (*prepare)(struct sim *sim); /* chooses `world_bytes` and `paging`; NULL: the world fits */
@@ -351,6 +354,7 @@ struct sim {
 uint64_t sim_random(struct sim *sim);
 uint64_t sim_below(struct sim *sim, uint64_t bound);            /* 0..bound-1; 0 for bound 0 */
 bool sim_chance(struct sim *sim, unsigned percent);
+unsigned sim_pick(struct sim *sim, node_set set);               /* not empty */
 void sim_at(struct sim *sim, uint64_t delay_ns, sim_event_fn *function, void *context, uint64_t argument);
 void sim_note(struct sim *sim, unsigned node, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void sim_fail(struct sim *sim, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
