@@ -2,7 +2,7 @@
  *
  *   OFF        group_start has read the disk                       STARTING
  *   STARTING   the boot number is durable                          RUNNING    begin_running
- *   RUNNING    removed, refused as stale                           OFF        group_give_up, then ops.removed with the next tick
+ *   RUNNING    stale, removed or superseded                        OFF        group_dismiss, then ops.dismissed once that is durable
  *   RUNNING    what the disk holds is bad                          OFF        group_disk_is_bad, then ops.damaged with the next tick
  *   any        the disk fails a write                              OFF        disk_failed; until group_start */
 #include "consensus/group_internal.h"
@@ -93,10 +93,22 @@ static void leave(struct group *group)
     group->poked = true;
 }
 
-void group_give_up(struct group *group)
+void group_dismiss(struct group *group, enum standing_dismissal why)
 {
     leave(group);
-    group->removed = true;
+    vote_dismiss(group->vote, why);
+    group->is_dismissed = true;
+}
+
+static const char *dismissal_words(const struct group *group)
+{
+    static const char *const words[DISMISSAL_END] = {
+        [DISMISSAL_STALE] = "another node has seen a newer state of this disk",
+        [DISMISSAL_REMOVED] = "this disk's incarnation was removed from the cluster",
+        [DISMISSAL_SUPERSEDED] = "this disk is an old copy from the node's time as the sole voter",
+        [DISMISSAL_BAD_CHECKPOINT] = "this disk's checkpoint contradicts a committed entry",
+    };
+    return words[group_standing(group)->dismissal];
 }
 
 void group_disk_is_bad(struct group *group, const char *what, enum status status)
@@ -184,10 +196,20 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
         snprintf(reason, REASON_BYTES_MAX, "the vote slots (term and vote, blocks 2 and 3) cannot be read: %s", status_sentence(status));
         return status == STATUS_BUSY || status == STATUS_IO_ERROR ? status : STATUS_CORRUPT;
     }
+    group->leader_ancestry = (struct ancestry){0};
+    group_note_checkpoint(group);
+    if (group_standing(group)->dismissal != DISMISSAL_NONE) {
+        snprintf(reason, REASON_BYTES_MAX, "%s", dismissal_words(group));
+        return STATUS_STALE;
+    }
     bool never_ran = fresh && group->start.last_index <= 1; /* no vote, no checkpoint of its own */
     status = (never_ran ? log_open_first : log_open)(
         group->log, superblock->log_offset, superblock->log_bytes, group->raft_id,
         group->start.last_index, group->start.last_term, reason);
+    if (status == STATUS_CORRUPT) { /* who repairs it must have what it had */
+        const struct log_mark *mark = log_newest_mark(group->log);
+        ancestry_extend(&vote_standing(group->vote)->ancestry, mark->commit_index, mark->commit_term);
+    }
     if (status != STATUS_OK) {
         return status;
     }
@@ -206,7 +228,7 @@ enum status group_start(struct group *group, const struct disk_superblock *super
 {
     group_stop(group);
     group->membership.last_voters = 0;
-    group->removed = false;
+    group->is_dismissed = false;
     group->disk_failed = false;
     if (!superblock_usable(superblock)) {
         snprintf(reason, REASON_BYTES_MAX, "the superblock's log region, checkpoint or members cannot be");
@@ -300,10 +322,9 @@ void group_tick(struct group *group)
         vote_tick(group->vote);
     }
     group_write(group);
-    /* A node that is leaving would not be admitted again, so it keeps its disk. */
-    if (group->removed && group_node_stays(group, group->config.boot->node_number)) {
-        group->removed = false;
-        group->config.ops.removed(group->config.ops.context);
+    if (group->is_dismissed && (vote_durable(group->vote) || vote_failed(group->vote))) {
+        group->is_dismissed = false;
+        group->config.ops.dismissed(group->config.ops.context, dismissal_words(group));
     }
     if (group->damage[0] != '\0') {
         char damage[REASON_BYTES_MAX];

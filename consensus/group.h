@@ -10,11 +10,10 @@
  * from group_tick or an event function and must not call back into the group except where it says so.
  * Called by replicate/node, from the event loop only.
  *
- * Who binds what: the node owns struct peers; of struct peers_events (consensus/peers.h) it gives own_hello to group_own_hello, accept to
- * group_accept_hello, and up, down, refused and the messages of types GROUP_MESSAGE_* of lane 0 to group_peer_up, _down, _refused and
- * group_message. A blank disk and a disk whose superblock says `joining` make a group without configuration that waits to be admitted.
- * Starting anew (after ops.removed, or when what ops.damaged or group_start's CORRUPT told is repaired): store_adopt, then group_start again with the
- * new superblock. */
+ * Who binds what: the node owns struct peers; of struct peers_events (consensus/peers.h) it gives own_hello to group_own_hello, own_statement to
+ * group_own_statement, accept to group_accept_hello, and up, down, refused and the messages of types GROUP_MESSAGE_* of lane 0 to group_peer_up, _down,
+ * _refused and group_message. A blank disk and a disk whose superblock says `joining` make a group without configuration that waits to be admitted.
+ * A new incarnation begins only after group_may_give_up: store_rejoin, then group_start again with the new superblock. */
 #ifndef EIDOLON_CONSENSUS_GROUP_H
 #define EIDOLON_CONSENSUS_GROUP_H
 
@@ -30,6 +29,7 @@
 #include "include/boot_config.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
+#include "include/node_set.h"
 #include "include/status.h"
 
 struct group;
@@ -54,9 +54,9 @@ struct group_ops {
     /* Leader: the peer `raft_id` needs a snapshot (its next entry was cut). Start or continue the transfer of a manifest to it; the call is repeated while
      * it stays so. When the peer answers, replicate/catchup calls nothing here: the peer's own group sends the raft result. */
     void (*send_snapshot)(void *context, uint64_t raft_id);
-    /* This incarnation is no member any more, a peer has evidence of a later state of its disk, or its checkpoint is a lie: become a joiner (store_adopt,
-     * group_start). The group has stopped by itself when this is called; `lost` was called before if it led. Do not call group_start from inside. */
-    void (*removed)(void *context);
+    /* This incarnation must never vote again, `why` (borrowed) says why: await its repair (group_damaged_hello). The group has stopped by itself when
+     * this is called; `lost` was called before if it led. Do not call group_start from inside. */
+    void (*dismissed)(void *context, const char *why);
     /* The disk has lost something that this incarnation had promised to keep, `damage` (borrowed) says what: await its repair (group_damaged_hello). The group
      * has stopped by itself when this is called; `lost` was called before if it led. Do not call group_start from inside. */
     void (*damaged)(void *context, const char *damage);
@@ -88,7 +88,8 @@ void group_set_peers(struct group *group, struct peers *peers);
 /* Read vote slots and log (synchronous), then raise and flush the boot number: the group runs, and speaks, when that has completed (a later group_tick).
  * `superblock` (geometry, checkpoint, members, incarnation) is borrowed for the call. May be called again, for a new life after store_adopt.
  * BUSY: disk requests of the former life are still under way; call again later.  CORRUPT: a record that was durable is bad, `reason` says which; this
- * incarnation has ended, the caller awaits its repair.  IO_ERROR: the disk failed.  INVALID: the superblock's numbers cannot be. */
+ * incarnation has ended, the caller awaits its repair.  STALE: the same after ops.dismissed.
+ * IO_ERROR: the disk failed.  INVALID: the superblock's numbers cannot be. */
 MUST_CHECK enum status group_start(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX]);
 
 /* -- events -- */
@@ -118,16 +119,23 @@ struct group_timeout group_timeout(const struct group *group);
 /* This node must not run the world: as with a missing image, but it may last. If it is elected all the same, the caller hands the leadership on. */
 void group_cannot_lead(struct group *group, bool cannot);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);
-/* The hello of a node whose disk is damaged and whose group is stopped or never started. It shows an id that exists nowhere, and is never accepted: a leader
+/* What follows either hello: the standing of this disk (consensus/standing.h). Borrowed. */
+struct peers_span group_own_statement(const struct group *group);
+/* The hello of a node whose disk is damaged or dismissed, and whose group is stopped or never started. It shows an id that exists nowhere, and is never accepted: a leader
  * with a majority that does without this node refuses it with PEERS_REASON_REPAIR, everyone else with NOT_NOW. */
 void group_damaged_hello(uint64_t raft_id, struct peers_hello *hello);
-/* OK, or REFUSED with a reason: the peer shows an older disk than we have evidence of, its id was removed, its numbers cannot be, or we have not started
- * yet. Both lanes. */
-MUST_CHECK enum status group_accept_hello(struct group *group, unsigned peer, const struct peers_hello *hello, enum peers_reason *reason);
-void group_peer_up(struct group *group, unsigned peer, const struct peers_hello *hello);   /* lane 0 */
+/* OK, or REFUSED with a reason: the peer shows an older disk than we have evidence of, its id was removed, its numbers cannot be, the two logs have
+ * forked, or we have not started yet. Both lanes. A superseded copy is dismissed here. */
+MUST_CHECK enum status group_accept_hello(struct group *group, unsigned peer, const struct peers_greeting *greeting, enum peers_reason *reason);
+void group_peer_up(struct group *group, unsigned peer, const struct peers_greeting *greeting); /* lane 0 */
 void group_peer_down(struct group *group, unsigned peer);                                  /* lane 0 */
-void group_peer_refused(struct group *group, unsigned peer, enum peers_reason reason);     /* any lane */
-/* A message of a GROUP_MESSAGE_* type. INVALID: a field is out of its range.  CORRUPT: a sealed body does not verify. Both end the channel. */
+void group_peer_refused(struct group *group, unsigned peer, const struct peers_greeting *greeting, enum peers_reason reason); /* any lane */
+/* The peer of `greeting` has answered PEERS_REASON_REPAIR: may this disk be erased? `is_lossy`: the cluster then lacks what this node committed alone. */
+bool group_may_give_up(struct group *group, const struct peers_greeting *greeting, bool *is_lossy);
+/* The peers that were last seen with commits which exclude those of this node. */
+node_set group_diverged(const struct group *group);
+/* A message of a GROUP_MESSAGE_* type. INVALID: a field is out of its range.  CORRUPT: a sealed body does not verify.
+ * REFUSED: its leader lacks a commit of this node. All end the channel. */
 MUST_CHECK enum status group_message(struct group *group, unsigned peer, const struct peers_message *message);
 
 /* -- leader -- */
@@ -174,12 +182,12 @@ bool group_applied_whole(const struct group *group);
 bool group_can_pause(const struct group *group);
 /* Leader: fields for a manifest of the checkpoint at (index, term, configuration). */
 void group_snapshot_describe(const struct group *group, struct group_snapshot *out);
-/* Is the entry at `index` known to be committed here, under another term than `term`? A checkpoint that ends with it is a lie. */
+/* Do this node's commits exclude an entry of `term` at `index`? A checkpoint that ends with it is of another log. */
 bool group_contradicts(const struct group *group, uint64_t index, uint64_t term);
 /* Follower or joiner: everything of `snapshot` is durable in the page store and is now what the image is filled from. Restart the library behind it: what
  * the log has beyond is kept and applied from there, also what had been applied already. STALE: the log does not reach that far back any more.
  * INVALID: its numbers cannot be.  REFUSED: this node leads.  CORRUPT: what the log has beyond cannot be read back, or group_contradicts; ops.damaged, or
- * ops.removed, follows.  IO_ERROR: this node stands aside. */
+ * ops.dismissed, follows.  IO_ERROR: this node stands aside. */
 MUST_CHECK enum status group_install(struct group *group, const struct group_snapshot *snapshot);
 
 /* -- facts -- */

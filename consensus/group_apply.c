@@ -75,6 +75,7 @@ static bool apply_next(struct group *group, size_t *bytes)
         break;
     }
     *bytes += view.body_bytes;
+    group_note_applied(group, &view);
     group->applied_index = index;
     group->applied_term = view.term;
     if (view.type == LOG_CHANGE) {
@@ -287,16 +288,16 @@ static uint64_t first_to_keep(const struct group *group, uint64_t checkpoint)
 
 bool group_contradicts(const struct group *group, uint64_t index, uint64_t term)
 {
-    uint64_t ours = log_term_of(group->log, index);
-    return group->library_open && index <= raft_commit_index(&group->raft) && ours != 0 && ours != term;
+    const struct ancestry_span end = {.term = term, .first = index, .last = index};
+    return group->library_open && ancestry_excludes(&group_standing(group)->ancestry, &end);
 }
 
-/* The disk's checkpoint ends with an entry that is not ours: it was a lie, and the next start, held to it, would drop what the log has. So this does not wait
- * for a repair as other damage does. */
+/* The disk's checkpoint ends with an entry that is not ours. A start that was held to it would
+ * drop what the log has. */
 static void checkpoint_is_bad(struct group *group, uint64_t index)
 {
-    group_say(group, LOG_ERROR, "the checkpoint contradicts entry %llu, which is committed; this node joins anew", (unsigned long long)index);
-    group_give_up(group);
+    group_say(group, LOG_ERROR, "the checkpoint contradicts entry %llu, which is committed", (unsigned long long)index);
+    group_dismiss(group, DISMISSAL_BAD_CHECKPOINT);
 }
 
 static void take_snapshot(struct group *group)
@@ -423,6 +424,7 @@ enum status group_install(struct group *group, const struct group_snapshot *snap
         vote_set(group->vote, snapshot->last_term, 0);
     }
     group->start = *snapshot;
+    group_note_checkpoint(group);
     group->joining = false;
     group->checkpoint_index = 0;
     group->applied_index = index;

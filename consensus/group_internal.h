@@ -4,7 +4,9 @@
  *   group_step.c     the only caller of raft_step; what an update asks for
  *   group_election.c when to stand for election
  *   group_send.c     messages on their way out
- *   group_receive.c  hellos and messages on their way in
+ *   group_hello.c    who gets a link, and who is believed
+ *   group_receive.c  messages on their way in
+ *   group_standing.c what this disk holds, and its defence against leaders that lack it
  *   group_apply.c    what is committed; checkpoints
  *   group_behind.c   how far behind a node is
  *   group_roster.c   who is to vote
@@ -43,7 +45,6 @@ struct group_outgoing {
         struct message_vote vote;
         struct message_vote_result vote_result;
         struct message_timeout_now timeout_now;
-        struct message_removed removed;
     };
 };
 
@@ -56,7 +57,8 @@ struct group_peer {
     bool snapshot_wanted;
     bool image_there;               /* it said so last, to us as the leader */
     uint64_t answered_ns;           /* its last answer to our entries on this link; 0: none */
-    uint64_t removed_told_ns;
+    struct ancestry_span committed; /* its newest commit, as of its hello */
+    uint64_t ancestry_term;         /* in which it has sent its ancestry on this link; 0: none */
     /* Entries under_way_from..under_way_to - 1, of our term under_way_term, were queued or sent since under_way_ns and nothing was refused; 0, 0: none. */
     uint64_t under_way_from, under_way_to, under_way_term, under_way_ns;
     uint64_t cut_off_ns;            /* when the first entry came that it lacked as our log was cut behind that */
@@ -112,7 +114,7 @@ struct group {
     char address[GROUP_ADDRESS_BYTES];
     uint8_t cluster_id[16];
     bool joining;
-    bool removed;                   /* ops.removed is to be called */
+    bool is_dismissed;              /* ops.dismissed is to be called */
     char damage[REASON_BYTES_MAX];  /* ops.damaged is to be called with it; empty: not */
     bool disk_failed;
     bool poked;
@@ -150,6 +152,12 @@ struct group {
     uint64_t detected_heard_ns;     /* leader_heard_ns when this node stood for election last */
     uint64_t detections, detection_ns; /* as group_facts */
     struct membership membership;
+    node_set diverged;               /* group_diverged */
+    node_set owes_ancestry;          /* as a leader, it sends these peers nothing before that */
+    bool has_applied_barrier;        /* ... and no command since */
+    struct ancestry leader_ancestry; /* the commits of the last leader, for its checkpoint */
+    struct standing stated;          /* a peer's, being checked */
+    struct standing_of_leader of_leader; /* being sent or checked */
     struct group_incoming incoming;
     struct group_peer peers[MACHINE_PEERS_MAX + 1];
     struct raft_entry library_entries[APPEND_ENTRIES_MAX];
@@ -181,8 +189,8 @@ MUST_CHECK enum status group_read_change(struct group *group, uint64_t index, st
 MUST_CHECK enum status group_check_changes(struct group *group, char reason[REASON_BYTES_MAX]);
 /* Close the library; nothing is sent or received until group_start. */
 void group_stop(struct group *group);
-/* This incarnation has ended: stop, and tell the node with the next tick. */
-void group_give_up(struct group *group);
+/* This incarnation has ended: stop, and tell the node once the disk has that. */
+void group_dismiss(struct group *group, enum standing_dismissal why);
 /* What the disk holds cannot be relied on, `what` says why. CORRUPT: stop, and tell the node with the next tick; any other status: stand aside. */
 void group_disk_is_bad(struct group *group, const char *what, enum status status);
 /* Leader: was a majority of the voters heard within the election timeout, counting none of node `without` (0: all count)? */
@@ -224,11 +232,31 @@ void group_enqueue(struct group *group, const struct raft_message *message);
 /* The peer refused entries, so it would refuse all that wait behind them, too: the library begins
  * further back. */
 void group_drop_appends(struct group_peer *peer);
-void group_enqueue_removed(struct group *group, unsigned node);
 void group_queues_clear(struct group *group);
 /* Send what can be sent. */
 void group_pump(struct group *group);
 bool group_pump_waits(const struct group *group);
+
+/* -- group_standing.c -- */
+/* Call after each step of the library. */
+void group_note_commits(struct group *group);
+/* Call when `start` has changed. */
+void group_note_checkpoint(struct group *group);
+void group_note_applied(struct group *group, const struct log_view *view);
+/* Also of a group that has stopped or could not start. */
+const struct standing *group_standing(const struct group *group);
+void group_note_divergence(struct group *group, unsigned node, bool diverges);
+/* BUSY: the link has no room. */
+MUST_CHECK enum status group_send_ancestry(struct group *group, unsigned node);
+/* GROUP_MESSAGE_ANCESTRY. INVALID. REFUSED: that leader lacks a commit of this node. */
+MUST_CHECK enum status group_receive_ancestry(struct group *group, unsigned node,
+                                              const struct peers_message *raw);
+/* REFUSED: the entries of a current leader's `message` would replace a committed one. */
+MUST_CHECK enum status group_guard_commits(struct group *group, unsigned node,
+                                           const struct message *message);
+/* Does a log with this end lack a commit that a connected peer knows of? Only voters that have
+ * forgotten it could elect that log. */
+bool group_lacks_commits(const struct group *group, uint64_t last_index, uint64_t last_term);
 
 /* -- group_apply.c -- */
 void group_apply_committed(struct group *group);

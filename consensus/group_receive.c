@@ -1,4 +1,4 @@
-/* Hellos and messages on their way in. Everything is checked here (and in message.c) before the library sees it: what it asserts, a peer must not be able
+/* Messages on their way in. Everything is checked here (and in message.c) before the library sees it: what it asserts, a peer must not be able
  * to break. A message of another incarnation, in either direction, is dropped without a word. */
 #include "consensus/group_internal.h"
 
@@ -6,130 +6,6 @@
 
 enum { LIBRARY_VERSION_VOTE = 2, LIBRARY_VERSION_RESULT = 2 };
 enum { CHANGE_BYTES_MAX = 256 }; /* of the library's encoding of DISK_MEMBERS_MAX members, each with its address */
-
-/* -- hellos -- */
-
-void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello)
-{
-    (void)peer;
-    if (!group_running(group)) {
-        return; /* an empty hello is no hello: a boot number that may still be lost again is never shown */
-    }
-    hello->raft_id = group->raft_id;
-    hello->boot_number = vote_boot_number(group->vote);
-    hello->term = vote_term(group->vote);
-    hello->last_index = log_persisted(group->log);
-    hello->last_term = log_term_of(group->log, hello->last_index);
-    hello->flags = group->joining ? GROUP_HELLO_JOINING : 0;
-    memcpy(hello->lives, vote_lives(group->vote), sizeof hello->lives);
-}
-
-void group_damaged_hello(uint64_t raft_id, struct peers_hello *hello)
-{
-    hello->raft_id = raft_id;
-    hello->boot_number = 1;
-    hello->flags = GROUP_HELLO_DAMAGED;
-}
-
-/* Is the boot that we have evidence of not among those that the hello's disk remembers? A copy that was put back and started again may count as many. */
-static bool another_past(const struct peers_hello *hello, const struct disk_evidence *evidence)
-{
-    uint64_t since = hello->boot_number - evidence->boot_number;
-    return hello->boot_number < evidence->boot_number || (evidence->boot_number != 0 && since < DISK_LIVES && hello->lives[since] != evidence->life);
-}
-
-/* The last entry that the hello's disk must have. The evidence lags behind a leader's match index,
- * below which Raft sends nothing again. Only a later term may have truncated those entries. */
-static uint64_t acknowledged_index(const struct group *group, const struct peers_hello *hello,
-                                   const struct disk_evidence *evidence)
-{
-    const uint64_t noted = evidence != NULL ? evidence->match_index : 0;
-    raft_index match = 0;
-    const bool is_binding = group_is_leader(group) &&
-                            hello->term <= raft_current_term(&group->raft) &&
-                            raft_match_index(&group->raft, hello->raft_id, &match) == 0;
-    return is_binding && match > noted ? match : noted;
-}
-
-enum status group_accept_hello(struct group *group, unsigned peer, const struct peers_hello *hello, enum peers_reason *reason)
-{
-    if (!group_running(group)) {
-        *reason = PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    if (hello->boot_number > GROUP_NUMBER_MAX || hello->term > GROUP_NUMBER_MAX || hello->last_index > GROUP_NUMBER_MAX ||
-        hello->last_term > GROUP_NUMBER_MAX) {
-        *reason = PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    if ((hello->flags & GROUP_HELLO_DAMAGED) != 0) {
-        const bool repairs = group_node_stays(group, peer) && membership_whole_without(group, peer);
-        *reason = repairs ? PEERS_REASON_REPAIR : PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    const struct disk_evidence *evidence = vote_evidence(group->vote, hello->raft_id);
-    /* A hello tells of the moment when its link came up. One that a slow handshake brings after the other lane has carried entries, or after a link
-     * that was made later, shows less than the same life has acknowledged since. */
-    struct group_peer *known = &group->peers[peer];
-    bool same_life = known->life_raft_id == hello->raft_id && known->life == hello->lives[0];
-    const uint64_t acknowledged = acknowledged_index(group, hello, evidence);
-    if (evidence != NULL &&
-        (another_past(hello, evidence) || (hello->last_index < acknowledged && !same_life))) {
-        if (evidence->boot_number < GROUP_NUMBER_MAX) {
-            group_say(group, LOG_WARNING,
-                      "node %u shows boot %llu and entry %llu, but there is evidence of another boot %llu or of entry %llu: its disk is not what it was", peer,
-                      (unsigned long long)hello->boot_number, (unsigned long long)hello->last_index, (unsigned long long)evidence->boot_number,
-                      (unsigned long long)acknowledged);
-        }
-        if (hello->boot_number >= evidence->boot_number) { /* not the hello of a former life that comes late */
-            /* For good: a disk that cannot be written stays what it is, and after some more boots it would show nothing that we know. */
-            membership_note_evidence(group, hello->raft_id, GROUP_NUMBER_MAX, 0, 0);
-        }
-        *reason = PEERS_REASON_STALE;
-        return STATUS_REFUSED;
-    }
-    if ((hello->flags & GROUP_HELLO_JOINING) == 0 && membership_certainly_removed(group, hello->raft_id, hello->term)) {
-        *reason = PEERS_REASON_REPLACED;
-        return STATUS_REFUSED;
-    }
-    membership_note_evidence(group, hello->raft_id, hello->boot_number, hello->lives[0], 0);
-    known->life = hello->lives[0];
-    known->life_raft_id = hello->raft_id;
-    return STATUS_OK;
-}
-
-void group_peer_up(struct group *group, unsigned node, const struct peers_hello *hello)
-{
-    struct group_peer *peer = &group->peers[node];
-    peer->up = true;
-    peer->raft_id = hello->raft_id;
-    peer->hello = *hello;
-    peer->queue_count = 0;
-    peer->under_way_from = peer->under_way_to = 0;
-    peer->snapshot_wanted = false;
-    peer->image_there = false;
-    peer->answered_ns = peer->removed_told_ns = 0;
-    group_address_of(hello->raft_id, peer->address);
-    group->membership.retry_ns = 0;
-    group->poked = true;
-}
-
-void group_peer_down(struct group *group, unsigned node)
-{
-    group->peers[node].up = false;
-    group->peers[node].queue_count = 0;
-    group->peers[node].snapshot_wanted = false;
-}
-
-void group_peer_refused(struct group *group, unsigned peer, enum peers_reason reason)
-{
-    if (!group_running(group) || (reason != PEERS_REASON_STALE && reason != PEERS_REASON_REPLACED)) {
-        return;
-    }
-    group_say(group, LOG_WARNING, "node %u says: %s; this node joins anew", peer,
-              reason == PEERS_REASON_STALE ? "your disk is older than what you showed before" : "your incarnation was removed");
-    group_give_up(group);
-}
 
 /* -- AppendEntries -- */
 
@@ -245,7 +121,8 @@ static enum status receive_append(struct group *group, const struct message *mes
     uint32_t count = 0;
     /* Of an old term only the refusal matters; without a checkpoint there is nothing that entries could follow. */
     if (append->front.term >= term && log_last_index(group->log) > 0) {
-        enum status status = take_entries(group, message, bodies, &count);
+        enum status status = group_guard_commits(group, raft_id_node(append->front.from), message);
+        status = status == STATUS_OK ? take_entries(group, message, bodies, &count) : status;
         if (status != STATUS_OK) {
             return status;
         }
@@ -288,6 +165,9 @@ static enum status receive_append_result(struct group *group, const struct messa
 
 static enum status receive_vote(struct group *group, const struct message_vote *vote, struct raft_message *library)
 {
+    if (group_lacks_commits(group, vote->last_index, vote->last_term)) {
+        return STATUS_OK;
+    }
     library->type = RAFT_REQUEST_VOTE;
     library->request_vote = (struct raft_request_vote){
         .version = LIBRARY_VERSION_VOTE,
@@ -307,6 +187,10 @@ static enum status receive_vote_result(struct group *group, const struct message
         return STATUS_OK; /* not what is asked for now: late, or to an earlier life */
     }
     if (result->pre_vote != 0 && result->granted != 0 && group_election_yields(group)) {
+        return STATUS_OK;
+    }
+    const uint64_t last = log_last_index(group->log);
+    if (result->granted != 0 && group_lacks_commits(group, last, log_term_of(group->log, last))) {
         return STATUS_OK;
     }
     library->type = RAFT_REQUEST_VOTE_RESULT;
@@ -332,17 +216,11 @@ static enum status receive_timeout_now(struct group *group, const struct message
     return step_message(group, library);
 }
 
-static void receive_removed(struct group *group, const struct message_removed *message)
-{
-    if (group->joining || message->front.term < raft_current_term(&group->raft)) {
-        return;
-    }
-    group_say(group, LOG_WARNING, "node %u, which leads, says that this incarnation was removed; this node joins anew", raft_id_node(message->front.from));
-    group_give_up(group);
-}
-
 enum status group_message(struct group *group, unsigned node, const struct peers_message *raw)
 {
+    if (raw->type == GROUP_MESSAGE_ANCESTRY) {
+        return group_receive_ancestry(group, node, raw);
+    }
     struct message *message = &group->message;
     enum status status = message_decode(raw->type, raw->header, raw->header_bytes, raw->body_bytes, message);
     if (status != STATUS_OK) {
@@ -383,9 +261,6 @@ enum status group_message(struct group *group, unsigned node, const struct peers
         break;
     case MESSAGE_TIMEOUT_NOW:
         status = receive_timeout_now(group, &message->timeout_now, &library);
-        break;
-    case MESSAGE_REMOVED:
-        receive_removed(group, &message->removed);
         break;
     case MESSAGE_TYPE_END:
         break;

@@ -181,17 +181,6 @@ void group_enqueue(struct group *group, const struct raft_message *message)
     }
 }
 
-void group_enqueue_removed(struct group *group, unsigned node)
-{
-    struct group_peer *peer = &group->peers[node];
-    struct group_outgoing *place = peer->up ? queue_push(peer) : NULL;
-    if (place != NULL) {
-        memset(place, 0, sizeof *place);
-        place->type = MESSAGE_REMOVED;
-        place->removed.front = (struct message_front){.from = group->raft_id, .to = peer->raft_id, .term = raft_current_term(&group->raft)};
-    }
-}
-
 /* -- leaving -- */
 
 /* Is what the message says of our log still so? */
@@ -319,6 +308,10 @@ void group_pump(struct group *group)
     }
     for (unsigned node = 1; node <= MACHINE_PEERS_MAX; node++) {
         struct group_peer *peer = &group->peers[node];
+        if (peer->up && node_set_has(group->owes_ancestry, node) &&
+            group_send_ancestry(group, node) != STATUS_OK) {
+            continue;
+        }
         while (peer->up && peer->queue_count > 0 && send_front(group, node) == STATUS_OK) {
         }
     }

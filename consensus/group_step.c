@@ -51,6 +51,7 @@ static void leadership_changed(struct group *group)
         group_say(group, LOG_INFO, "raft: leads term %llu", (unsigned long long)group->raft.current_term);
         group->was_leader = true;
         group->barrier_index = 0;
+        group->owes_ancestry = node_set_up_to(MACHINE_PEERS_MAX);
         group->membership.retry_ns = 0;
         group->membership.roster_index = 0;
     }
@@ -106,6 +107,7 @@ int group_step(struct group *group, struct raft_event *event)
     if ((update.flags & (RAFT_UPDATE_ENTRIES)) != 0) {
         append_entries(group, &update);
     }
+    group_note_commits(group);
     if ((update.flags & (RAFT_UPDATE_MESSAGES)) != 0) {
         for (unsigned i = 0; i < update.messages.n; i++) {
             group_enqueue(group, &update.messages.batch[i]);

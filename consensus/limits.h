@@ -102,6 +102,9 @@ enum {
     /* By how much one message can raise our term: each costs an election, and who raised the term to its bound would have ended all of them. So many are a year
      * of an election in 30 s; who was off for longer, or joins later than that, needs some more messages. */
     GROUP_TERM_JUMP_MAX = 1 << 20,
+    /* Two logs that have forked are told apart for so many terms with commits. They fit the vote's
+     * block, and a message that delays no failover. */
+    ANCESTRY_TERMS_MAX = 64,
 
     /* Peers. What may wait for a link with room, for each peer and lane: the largest message
      * and many small ones. Every node has queues for four peers, since any cluster can grow. */

@@ -5,7 +5,7 @@
  *   a joining id that is no member                                    add it as standby
  *   a wanted voter whose log has nearly all                           RAFT_CATCH_UP
  *   a wanted voter that has caught up                                 promote it to voter
- *   an id that is no member and does not join                         tell it that it was removed
+ *   an id that is no member and does not join                         end its links, and refuse it
  *   an id whose node has no key, or is leaving and does not vote      remove it
  *   a voter that is not wanted, once all wanted ones vote             make it RAFT_SPARE
  *   RAFT_SPARE, once that is committed                                make it standby
@@ -19,10 +19,7 @@
 
 #include <string.h>
 
-enum {
-    RETRY_MS = 50,          /* a change or a promotion waits for entries to commit, which takes some milliseconds */
-    TELL_REMOVED_MS = 1000, /* an id that was removed hears it so often, in case it did not before */
-};
+enum { RETRY_MS = 50 }; /* a change or a promotion waits for entries to commit, which takes some milliseconds */
 
 const struct raft_server *membership_find(const struct group *group, uint64_t raft_id)
 {
@@ -222,15 +219,6 @@ static bool retire(struct group *group, const struct disk_member *member)
     return !group_node_stays(group, node) && remove_member(group, member->raft_id);
 }
 
-static void tell_removed(struct group *group, unsigned node, uint64_t now)
-{
-    struct group_peer *peer = &group->peers[node];
-    if (now >= peer->removed_told_ns + TELL_REMOVED_MS * 1000000ull) {
-        peer->removed_told_ns = now;
-        group_enqueue_removed(group, node);
-    }
-}
-
 void membership_tick(struct group *group)
 {
     uint64_t now = group_now_ns(group);
@@ -250,7 +238,7 @@ void membership_tick(struct group *group)
         }
         bool joining = (peer->hello.flags & GROUP_HELLO_JOINING) != 0;
         if (!joining && membership_certainly_removed(group, peer->raft_id, peer->hello.term)) {
-            tell_removed(group, node, now);
+            peers_reset(group_peers(group), node); /* its next hello is refused */
         } else if (may_change(group) && admit(group, node, peer->raft_id)) {
             return;
         }

@@ -18,8 +18,6 @@ static size_t fixed_bytes_of(unsigned type)
         return sizeof(struct message_vote_result);
     case MESSAGE_TIMEOUT_NOW:
         return sizeof(struct message_timeout_now);
-    case MESSAGE_REMOVED:
-        return sizeof(struct message_removed);
     default:
         return 0;
     }
@@ -106,8 +104,6 @@ static bool fields_valid(const struct message *message)
     case MESSAGE_TIMEOUT_NOW:
         return position_valid(message->timeout_now.last_index, message->timeout_now.last_term) &&
                message->timeout_now.last_term <= message->timeout_now.front.term;
-    case MESSAGE_REMOVED:
-        return true;
     case MESSAGE_APPEND:
     case MESSAGE_TYPE_END:
         break;

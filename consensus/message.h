@@ -25,10 +25,9 @@ enum message_type {
     MESSAGE_VOTE,
     MESSAGE_VOTE_RESULT,
     MESSAGE_TIMEOUT_NOW,
-    MESSAGE_REMOVED,         /* leader to a node whose id is no member: become a joiner */
-    MESSAGE_TYPE_END,
+    MESSAGE_TYPE_END,        /* never give its number a meaning: earlier leaders send it */
 };
-static_assert(MESSAGE_TYPE_END <= GROUP_MESSAGE_LAST + 1, "types stay in the group's range");
+static_assert((int)MESSAGE_TYPE_END < GROUP_MESSAGE_ANCESTRY, "types stay in the group's range");
 
 struct message_front {
     uint64_t from, to;       /* raft ids */
@@ -81,10 +80,6 @@ struct message_timeout_now {
     uint64_t last_index, last_term;
 };
 
-struct message_removed {
-    struct message_front front;
-};
-
 static_assert(sizeof(struct message_front) == 24, "wire layout");
 static_assert(sizeof(struct message_append) == 56, "wire layout");
 static_assert(sizeof(struct message_entry) == 96, "wire layout");
@@ -105,7 +100,6 @@ struct message {
         struct message_vote vote;
         struct message_vote_result vote_result;
         struct message_timeout_now timeout_now;
-        struct message_removed removed;
     };
     struct message_entry entries[APPEND_ENTRIES_MAX];
 };

@@ -4,6 +4,7 @@
 
 enum {
     GROUP_MESSAGE_FIRST = 1,    /* lane 0: raft's messages (consensus/message.h) */
+    GROUP_MESSAGE_ANCESTRY = 31, /* with PEERS_HELLO_STATES: a struct standing_of_leader */
     GROUP_MESSAGE_LAST = 31,
     CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup/catchup.h) */
     CATCHUP_MESSAGE_LAST = 63,

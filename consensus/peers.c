@@ -2,10 +2,12 @@
  *
  *   state      left by                                             to          event to the user
  *   DOWN       peers_link_up                                       HANDSHAKE
- *   HANDSHAKE  channel came up, hello accepted                     UP          up
- *   HANDSHAKE  channel came up, hello not accepted                 REFUSING
+ *   HANDSHAKE  channel came up                                     GREETING
+ *   GREETING   the peer's statement, if one is due; accepted       UP          up
+ *   GREETING   the same; not accepted                              REFUSING
  *   UP         silence, a broken rule, peers_reset, link down      DOWN        down
  *   UP         the peer did not accept our hello                   DOWN        down, refused
+ *   REFUSING   the peer did not accept our hello either            REFUSING    refused
  *   REFUSING   the peer ended the link, or time is up              DOWN
  *   any        link down, a broken rule                            DOWN
  *
@@ -33,23 +35,24 @@ static_assert(sizeof(struct peers_hello) == CHANNEL_HELLO_BYTES, "a hello fits t
 static_assert(MACHINE_LANES == 2, "each lane has its timing");
 
 /* Message types of our own. */
-enum { TYPE_KEEPALIVE = 128, TYPE_REFUSED = 129 };
+enum { TYPE_KEEPALIVE = 128, TYPE_REFUSED = 129, TYPE_STATEMENT = 130 };
 
 /* A peer that is refused comes up and is ended, again and again: so many lines of a lane are not repeated. */
 enum { LINES_KNOWN = 2 };
 
-enum lane_state { LANE_DOWN, LANE_HANDSHAKE, LANE_UP, LANE_REFUSING };
+enum lane_state { LANE_DOWN, LANE_HANDSHAKE, LANE_GREETING, LANE_UP, LANE_REFUSING };
 
 struct lane {
     unsigned peer, number;
     enum lane_state state;
     bool link;                   /* the machine's link is up, as far as we were told and did not end it */
     struct channel *channel;
-    struct peers_hello hello;    /* the peer's, in UP */
+    bool states;                 /* our hello has PEERS_HELLO_STATES */
+    struct peers_greeting greeting; /* the peer's, from GREETING on */
     uint64_t arrived_ns;         /* last bytes of the peer */
     uint64_t message_ns;         /* its last whole message, in UP */
     uint64_t sealed_ns;          /* our last message */
-    uint64_t refusal_ends_ns;
+    uint64_t ends_ns;            /* of GREETING or REFUSING */
     uint64_t said[LINES_KNOWN], said_ns[LINES_KNOWN]; /* hashes and times of the last lines */
     uint32_t said_next, kept_back;
     struct link_queue queue;
@@ -219,7 +222,7 @@ static void lane_write_handshake(struct lane *lane)
     }
 }
 
-/* Seal and write a message whose lengths have been checked. The channel is up, though the lane may be REFUSING. */
+/* Seal and write a message whose lengths have been checked. The channel is up, though the lane may be GREETING or REFUSING. */
 static enum status lane_send(struct peers *peers, struct lane *lane, uint8_t type, const void *header, size_t header_bytes,
                              const struct peers_span *spans, size_t span_count, size_t body_bytes)
 {
@@ -290,7 +293,7 @@ static const char *reason_words(enum peers_reason reason)
     case PEERS_REASON_NOT_NOW:
         return "not now";
     case PEERS_REASON_REPAIR:
-        return "its disk is damaged, and a majority without it will give it everything anew";
+        return "it awaits a repair, and a majority without it will give it everything again";
     }
     return "no reason";
 }
@@ -309,7 +312,7 @@ static void lane_refuse(struct peers *peers, struct lane *lane, enum peers_reaso
     peers->counters.hellos_refused++;
     say(peers, LOG_INFO, lane, "hello not accepted: %s", reason_words(reason));
     lane->state = LANE_REFUSING;
-    lane->refusal_ends_ns = now_of(peers) + PEERS_REFUSAL_MS * 1000000ull;
+    lane->ends_ns = now_of(peers) + PEERS_REFUSAL_MS * 1000000ull;
     enum status status = lane_send(peers, lane, TYPE_REFUSED, &told, sizeof told, NULL, 0, 0);
     if (status != STATUS_OK) {
         lane_end(peers, lane);
@@ -318,17 +321,12 @@ static void lane_refuse(struct peers *peers, struct lane *lane, enum peers_reaso
     link_queue_flush(&lane->queue);
 }
 
-static void lane_came_up(struct peers *peers, struct lane *lane, const uint8_t *hello_bytes)
+static void lane_judge(struct peers *peers, struct lane *lane)
 {
-    struct peers_hello hello;
-    memcpy(&hello, hello_bytes, sizeof hello);
-    if (!hello_is_valid(&hello, lane->peer)) {
-        lane_violated(peers, lane, "hello", STATUS_INVALID);
-        return;
-    }
+    const struct peers_hello hello = lane->greeting.hello;
     enum peers_reason reason = PEERS_REASON_NOT_NOW;
     enum status status = peers->events.accept(peers->events.context, lane->peer, lane->number, &hello, &reason);
-    if (lane->state != LANE_HANDSHAKE) {
+    if (lane->state != LANE_GREETING) {
         return;
     }
     if (status != STATUS_OK) {
@@ -337,14 +335,13 @@ static void lane_came_up(struct peers *peers, struct lane *lane, const uint8_t *
     }
     /* The newest handshake tells which life of the peer is the present one: a lane of another one is left over. */
     struct lane *other = &peers->lanes[lane->peer][1 - lane->number];
-    if (other->state == LANE_UP && (other->hello.raft_id != hello.raft_id || other->hello.boot_number != hello.boot_number)) {
+    if (other->state == LANE_UP && (other->greeting.hello.raft_id != hello.raft_id || other->greeting.hello.boot_number != hello.boot_number)) {
         say(peers, LOG_INFO, other, "the peer has started anew; the old link is ended");
         lane_end(peers, other);
-        if (lane->state != LANE_HANDSHAKE) {
+        if (lane->state != LANE_GREETING) {
             return;
         }
     }
-    lane->hello = hello;
     lane->state = LANE_UP;
     uint64_t now = now_of(peers);
     lane->sealed_ns = lane->message_ns = now;
@@ -352,7 +349,40 @@ static void lane_came_up(struct peers *peers, struct lane *lane, const uint8_t *
         peers->heard_ns[lane->peer] = now;
     }
     say(peers, LOG_INFO, lane, "up, raft id %llx, boot %llu", (unsigned long long)hello.raft_id, (unsigned long long)hello.boot_number);
-    peers->events.up(peers->events.context, lane->peer, lane->number, &lane->hello);
+    peers->events.up(peers->events.context, lane->peer, lane->number, &lane->greeting.hello);
+}
+
+static void lane_came_up(struct peers *peers, struct lane *lane, const uint8_t *hello_bytes)
+{
+    memcpy(&lane->greeting.hello, hello_bytes, sizeof lane->greeting.hello);
+    lane->greeting.statement_bytes = 0;
+    if (!hello_is_valid(&lane->greeting.hello, lane->peer)) {
+        lane_violated(peers, lane, "hello", STATUS_INVALID);
+        return;
+    }
+    lane->state = LANE_GREETING;
+    if (!lane->states || (lane->greeting.hello.flags & PEERS_HELLO_STATES) == 0) {
+        lane_judge(peers, lane);
+        return;
+    }
+    const struct peers_span statement = peers->events.own_statement(peers->events.context);
+    lane->ends_ns = now_of(peers) + PEERS_HANDSHAKE_MS * 1000000ull;
+    if (lane_send(peers, lane, TYPE_STATEMENT, statement.data, statement.bytes, NULL, 0, 0) != STATUS_OK) {
+        lane_end(peers, lane);
+        return;
+    }
+    link_queue_flush(&lane->queue);
+}
+
+static void lane_take_statement(struct peers *peers, struct lane *lane, const struct channel_event *event)
+{
+    if (event->header_bytes < 2 || event->header_bytes > 1 + PEERS_STATEMENT_BYTES_MAX || event->header[0] != TYPE_STATEMENT || event->body_bytes != 0) {
+        lane_violated(peers, lane, "statement", STATUS_INVALID);
+        return;
+    }
+    lane->greeting.statement_bytes = event->header_bytes - 1;
+    memcpy(lane->greeting.statement, event->header + 1, lane->greeting.statement_bytes);
+    lane_judge(peers, lane);
 }
 
 static void lane_was_refused(struct peers *peers, struct lane *lane, const struct channel_event *event)
@@ -364,7 +394,9 @@ static void lane_was_refused(struct peers *peers, struct lane *lane, const struc
     enum peers_reason reason = (enum peers_reason)event->header[1];
     unsigned peer = lane->peer, number = lane->number;
     say(peers, LOG_WARNING, lane, "the peer does not accept this node: %s", reason_words(reason));
-    lane_end(peers, lane);
+    if (lane->state == LANE_UP) { /* otherwise the peer has yet to read our own refusal */
+        lane_end(peers, lane);
+    }
     peers->events.refused(peers->events.context, peer, number, reason);
 }
 
@@ -375,7 +407,14 @@ static void lane_message(struct peers *peers, struct lane *lane, const struct ch
     size_t record_bytes = channel_record_bytes(event->header_bytes, event->body_bytes);
     peers->counters.bytes_received += record_bytes;
     peers->counters.bulk_bytes_received += lane->number == PEERS_LANE_BULK ? record_bytes : 0;
+    if (lane->state == LANE_GREETING) {
+        lane_take_statement(peers, lane, event);
+        return;
+    }
     if (lane->state == LANE_REFUSING) {
+        if (event->header_bytes > 0 && event->header[0] == TYPE_REFUSED) {
+            lane_was_refused(peers, lane, event);
+        }
         return;
     }
     if (event->header_bytes < 1) {
@@ -422,6 +461,7 @@ void peers_link_up(struct peers *peers, unsigned peer, unsigned number)
     peers->events.own_hello(peers->events.context, peer, &hello);
     uint64_t now = now_of(peers);
     lane->link = true;
+    lane->states = (hello.flags & PEERS_HELLO_STATES) != 0;
     lane->state = LANE_HANDSHAKE;
     lane->arrived_ns = now;
     channel_open(lane->channel, (const uint8_t *)&hello, now + PEERS_HANDSHAKE_MS * 1000000ull);
@@ -530,7 +570,12 @@ bool peers_is_up(const struct peers *peers, unsigned peer, unsigned number)
 const struct peers_hello *peers_hello_of(const struct peers *peers, unsigned peer, unsigned number)
 {
     const struct lane *lane = lane_of_const(peers, peer, number);
-    return lane->state == LANE_UP ? &lane->hello : NULL;
+    return lane->state == LANE_UP ? &lane->greeting.hello : NULL;
+}
+
+const struct peers_greeting *peers_greeting_of(const struct peers *peers, unsigned peer, unsigned number)
+{
+    return &lane_of_const(peers, peer, number)->greeting;
 }
 
 uint64_t peers_heard_ns(const struct peers *peers, unsigned peer)
@@ -548,7 +593,7 @@ static void lane_tick(struct peers *peers, struct lane *lane, uint64_t now_ns)
         peers->counters.handshakes_late++;
         say(peers, LOG_WARNING, lane, "no handshake within %d ms; the link is ended", PEERS_HANDSHAKE_MS);
         lane_end(peers, lane);
-    } else if (lane->state == LANE_REFUSING && now_ns >= lane->refusal_ends_ns) {
+    } else if ((lane->state == LANE_GREETING || lane->state == LANE_REFUSING) && now_ns >= lane->ends_ns) {
         lane_end(peers, lane);
     } else if (lane->state == LANE_UP && now_ns >= lane->arrived_ns + peers->silence_ns[lane->number]) {
         peers->counters.links_silent++;
@@ -598,8 +643,9 @@ static uint64_t lane_deadline_ns(const struct peers *peers, const struct lane *l
         deadline = earlier(lane->arrived_ns + peers->silence_ns[lane->number], lane->sealed_ns + peers->keepalive_ns[lane->number]);
         deadline = earlier(deadline, lane->message_ns + PEERS_DEAF_SILENCES * peers->silence_ns[lane->number]);
         break;
+    case LANE_GREETING:
     case LANE_REFUSING:
-        deadline = lane->refusal_ends_ns;
+        deadline = lane->ends_ns;
         break;
     }
     return lane->queue.bytes > 0 ? earlier(deadline, lane->queue.retry_ns) : deadline;
@@ -636,6 +682,7 @@ static void lane_check(const struct lane *lane)
         CHECK(state != CHANNEL_CLOSED);
         CHECK(lane->link);
         break;
+    case LANE_GREETING:
     case LANE_UP:
     case LANE_REFUSING:
         CHECK(state == CHANNEL_UP);

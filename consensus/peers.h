@@ -30,6 +30,9 @@ enum {
     PEERS_TYPE_MAX = 127,
     PEERS_HEADER_BYTES_MAX = CHANNEL_HEADER_BYTES_MAX - 1,
     PEERS_BODY_BYTES_MAX = CHANNEL_BODY_BYTES_MAX,
+    /* In a hello's flags. If both have it, each side sends a statement before it judges the other. */
+    PEERS_HELLO_STATES = 4,
+    PEERS_STATEMENT_BYTES_MAX = 2560,
 };
 
 /* What a node says of itself when a channel comes up. Signed; on the wire as it stands. */
@@ -43,13 +46,20 @@ struct peers_hello {
     uint64_t lives[DISK_LIVES]; /* the user's: what this boot and those before it are called */
 };
 
+/* All that a peer has said before it is judged. */
+struct peers_greeting {
+    struct peers_hello hello;
+    size_t statement_bytes; /* 0: a hello lacks PEERS_HELLO_STATES */
+    uint8_t statement[PEERS_STATEMENT_BYTES_MAX];
+};
+
 /* Why a hello was not accepted. Told to the other side. Numbers are part of the protocol. */
 enum peers_reason {
     PEERS_REASON_NONE = 0,
-    PEERS_REASON_STALE = 1,    /* we have evidence of a later state of your disk: come back under a new incarnation */
+    PEERS_REASON_STALE = 1,    /* we have evidence of a later state of your disk: stop, and await a repair */
     PEERS_REASON_REPLACED = 2, /* your id is not, or no longer, a member and your node number has another: the same */
     PEERS_REASON_NOT_NOW = 3,  /* try again later */
-    PEERS_REASON_REPAIR = 4,   /* your disk is damaged, and we are a majority without you: come back under a new incarnation */
+    PEERS_REASON_REPAIR = 4,   /* you await a repair, and we are a majority without you: come back under a new incarnation */
     PEERS_REASON_MAX = 4,
 };
 
@@ -72,13 +82,15 @@ struct peers_events {
     void *context;
     /* What shall we say of ourselves to `peer`? `hello` is zeroed. */
     void (*own_hello)(void *context, unsigned peer, struct peers_hello *hello);
+    /* With PEERS_HELLO_STATES: 1 to PEERS_STATEMENT_BYTES_MAX bytes that the hello has no room for. */
+    struct peers_span (*own_statement)(void *context);
     /* A peer proved who it is and says `hello`. OK: the channel comes up. Otherwise set `reason`; it is told to the peer and the link ends. */
     enum status (*accept)(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello, enum peers_reason *reason);
     /* The channel is up: messages may be sent from now on. */
     void (*up)(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello);
     /* The channel, once up, has ended: what was queued is gone. */
     void (*down)(void *context, unsigned peer, unsigned lane);
-    /* The peer did not accept our hello. If the channel was up, `down` has been called before. */
+    /* The peer did not accept our hello, whether or not we accepted its own. If the channel was up, `down` has been called before. */
     void (*refused)(void *context, unsigned peer, unsigned lane, enum peers_reason reason);
     /* A message. Anything but OK ends the channel (logged with the status): INVALID or CORRUPT, say. */
     enum status (*message)(void *context, unsigned peer, unsigned lane, const struct peers_message *message);
@@ -138,6 +150,9 @@ bool peers_is_up(const struct peers *peers, unsigned peer, unsigned lane);
 
 /* The accepted hello of the peer, or NULL while its channel is not up. Holds until `down`. */
 const struct peers_hello *peers_hello_of(const struct peers *peers, unsigned peer, unsigned lane);
+
+/* For use in the events `accept`, `up` and `refused` of that lane. */
+const struct peers_greeting *peers_greeting_of(const struct peers *peers, unsigned peer, unsigned lane);
 
 /* When the last authenticated message of `peer` arrived on lane 0 (keepalives count); 0: never. */
 uint64_t peers_heard_ns(const struct peers *peers, unsigned peer);

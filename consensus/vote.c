@@ -15,6 +15,7 @@
 #include "consensus/limits.h"
 #include "crypto/seal.h"
 #include "include/check.h"
+#include "include/hash64.h"
 #include "include/machine_log.h"
 #include "include/machine_read.h"
 
@@ -22,6 +23,7 @@ enum {
     FIRST_SLOT_BLOCK = DISK_VOTE_BLOCK_FIRST,
     SLOTS = DISK_VOTE_BLOCKS,
     EVIDENCE_DELAY_MS = 2000, /* evidence grows with each entry and is written so often at most */
+    STANDING_DELAY_MS = 100,  /* after the commits that end a failover */
     RETRY_NS = 1000000,       /* a device whose queue was full is asked again */
 };
 
@@ -31,6 +33,7 @@ struct vote {
     const struct machine *machine;
     uint8_t *block;              /* write buffer, one block */
     struct disk_vote state;      /* `sequence` is that of the newest one written */
+    struct standing standing;
     uint64_t generation;         /* of term, vote and boot number: grows with each change */
     uint64_t writing_generation;
     uint64_t durable_generation;
@@ -38,7 +41,7 @@ struct vote {
     unsigned copies;             /* slots that hold the durable generation, with the evidence that was written last */
     bool evidence_changed;
     bool writing_evidence;
-    uint64_t evidence_since_ns;
+    uint64_t evidence_due_ns;
     enum vote_phase phase;
     bool failed;
     uint64_t retry_ns;
@@ -81,7 +84,7 @@ static enum status read_slot(struct vote *vote, const uint8_t cluster_id[16], un
     if (status != STATUS_OK) {
         return status;
     }
-    *there = !is_zero(vote->block, DISK_BLOCK_BYTES);
+    *there = !is_zero(vote->block, VOTE_STANDING_OFFSET);
     memcpy(out, vote->block, sizeof *out);
     status = *there ? seal_check_vote(out, cluster_id) : STATUS_OK;
     if (status != STATUS_OK) {
@@ -90,6 +93,19 @@ static enum status read_slot(struct vote *vote, const uint8_t cluster_id[16], un
     bool possible = out->sequence <= GROUP_NUMBER_MAX && out->term <= GROUP_NUMBER_MAX && out->boot_number <= GROUP_NUMBER_MAX &&
                     (out->term != 0 || out->voted_for == 0);
     return possible ? STATUS_OK : STATUS_INVALID;
+}
+
+/* Take the standing from `block`, whose vote is `found`, unless it is torn or absent. */
+static bool take_standing(struct vote *vote, const struct disk_vote *found)
+{
+    struct vote_standing stored;
+    memcpy(&stored, vote->block + VOTE_STANDING_OFFSET, sizeof stored);
+    if (stored.checksum != hash64(found->checksum, &stored.standing, sizeof stored.standing) ||
+        stored.standing.raft_id != found->raft_id || !standing_is_valid(&stored.standing)) {
+        return false;
+    }
+    vote->standing = stored.standing;
+    return true;
 }
 
 /* One slot is used and the other one does not verify, or is blank though it was written: so it stands after a power loss in mid-write, or something has
@@ -106,7 +122,8 @@ enum status vote_open(struct vote *vote, const uint8_t cluster_id[16], uint64_t 
     }
     unsigned bad = 0, blank = 0, best_slot = 0;
     uint32_t tolerated = 1;
-    uint64_t sequence_max = 0;
+    uint64_t sequence_max = 0, standing_sequence = 0;
+    vote->standing = (struct standing){.raft_id = raft_id};
     struct disk_vote best = {.sequence = 0};
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct disk_vote found;
@@ -124,6 +141,9 @@ enum status vote_open(struct vote *vote, const uint8_t cluster_id[16], uint64_t 
         if (found.raft_id == raft_id && found.sequence > best.sequence) {
             best = found;
             best_slot = slot;
+        }
+        if (found.raft_id == raft_id && found.sequence > standing_sequence && take_standing(vote, &found)) {
+            standing_sequence = found.sequence;
         }
     }
     if (bad == SLOTS) {
@@ -223,6 +243,15 @@ static struct disk_evidence *evidence_slot(struct vote *vote, uint64_t raft_id, 
     return replaceable;
 }
 
+static void write_within(struct vote *vote, uint64_t delay_ms)
+{
+    const uint64_t due_ns = vote->machine->now_ns(vote->machine->context) + delay_ms * 1000000;
+    if (!vote->evidence_changed || due_ns < vote->evidence_due_ns) {
+        vote->evidence_due_ns = due_ns;
+    }
+    vote->evidence_changed = true;
+}
+
 bool vote_note_evidence(struct vote *vote, uint64_t raft_id, uint64_t boot_number, uint64_t life, uint64_t match_index, const uint64_t *keep,
                         uint32_t keep_count)
 {
@@ -236,12 +265,25 @@ bool vote_note_evidence(struct vote *vote, uint64_t raft_id, uint64_t boot_numbe
             evidence->life = life;
         }
         evidence->match_index = match_index > evidence->match_index ? match_index : evidence->match_index;
-        if (!vote->evidence_changed) {
-            vote->evidence_changed = true;
-            vote->evidence_since_ns = vote->machine->now_ns(vote->machine->context);
-        }
+        write_within(vote, EVIDENCE_DELAY_MS);
     }
     return true;
+}
+
+struct standing *vote_standing(struct vote *vote)
+{
+    return &vote->standing;
+}
+
+void vote_standing_changed(struct vote *vote)
+{
+    write_within(vote, STANDING_DELAY_MS);
+}
+
+void vote_dismiss(struct vote *vote, enum standing_dismissal why)
+{
+    vote->standing.dismissal = why;
+    vote->generation++;
 }
 
 /* -- writing -- */
@@ -297,7 +339,7 @@ static uint64_t write_due_ns(const struct vote *vote)
     if (!vote_durable(vote) || vote->copies < SLOTS) {
         return 0;
     }
-    return vote->evidence_changed ? vote->evidence_since_ns + EVIDENCE_DELAY_MS * 1000000ull : UINT64_MAX;
+    return vote->evidence_changed ? vote->evidence_due_ns : UINT64_MAX;
 }
 
 static void begin_write(struct vote *vote)
@@ -307,6 +349,8 @@ static void begin_write(struct vote *vote)
     seal_vote(&next);
     memset(vote->block, 0, DISK_BLOCK_BYTES);
     memcpy(vote->block, &next, sizeof next);
+    const struct vote_standing stored = {vote->standing, hash64(next.checksum, &vote->standing, sizeof vote->standing)};
+    memcpy(vote->block + VOTE_STANDING_OFFSET, &stored, sizeof stored);
     if (!submit(vote, BLOCK_WRITE)) {
         return;
     }

@@ -1,4 +1,4 @@
-/* Term, vote, boot number and evidence on disk: two slots of one block each, alternating.
+/* Term, vote, boot number, evidence and standing on disk: two slots of one block each, alternating.
  *
  * Owns blocks 2 and 3 of the disk (struct disk_vote). Promises: vote_durable() is true only when the present term and vote are covered by a flush,
  * written in order; the state goes to both slots in the end, so that one bad slot forgets nothing that was spoken of. Called by
@@ -10,9 +10,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "consensus/standing.h"
 #include "include/disk_format.h"
 #include "include/machine.h"
 #include "include/status.h"
+
+/* At VOTE_STANDING_OFFSET of each slot. A slot without one is valid: the node then knows less. */
+struct vote_standing {
+    struct standing standing;
+    uint64_t checksum; /* hash64(the checksum of the slot's struct disk_vote, standing) */
+};
+
+enum { VOTE_STANDING_OFFSET = 1024 };
+
+static_assert(sizeof(struct disk_vote) <= VOTE_STANDING_OFFSET, "the standing follows the vote");
+static_assert(VOTE_STANDING_OFFSET + sizeof(struct vote_standing) <= DISK_BLOCK_BYTES, "it fits");
 
 struct vote;
 
@@ -39,6 +51,13 @@ bool vote_durable(const struct vote *vote);
 bool vote_note_evidence(struct vote *vote, uint64_t raft_id, uint64_t boot_number, uint64_t life, uint64_t match_index, const uint64_t *keep, uint32_t keep_count);
 /* NULL: none. */
 const struct disk_evidence *vote_evidence(const struct vote *vote, uint64_t raft_id);
+
+/* The caller changes it in place. Each write includes it. */
+struct standing *vote_standing(struct vote *vote);
+/* Write it soon. Nothing waits for that. */
+void vote_standing_changed(struct vote *vote);
+/* Set its dismissal. vote_durable is false until that is flushed. */
+void vote_dismiss(struct vote *vote, enum standing_dismissal why);
 
 void vote_tick(struct vote *vote);
 uint64_t vote_deadline_ns(const struct vote *vote); /* 0: at once; UINT64_MAX: only a completion can change anything */

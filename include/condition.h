@@ -52,6 +52,7 @@ enum condition_kind {
     CONDITION_TWO_LEADERS,
     CONDITION_DISK_SLOW,
     CONDITION_SIZES_PENDING,
+    CONDITION_DIVERGED,
     CONDITION_KINDS,
 };
 
@@ -168,6 +169,8 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
                              "disks of a majority"},
     [CONDITION_SIZES_PENDING] = {"sizes-pending", EVENT_NODE, true,
                                  "or give that command the values that the node is to keep"},
+    [CONDITION_DIVERGED] = {"diverged", EVENT_DISK, true,
+                            "choose the side to keep: eidolon recover DIR --from NODE"},
 };
 
 #endif

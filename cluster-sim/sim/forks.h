@@ -41,9 +41,9 @@ struct sim_timeline {
 };
 
 struct sim_forks {
-    bool is_watched;   /* KEPT is checked */
-    bool is_unguarded; /* ... and no invariant that presumes one log */
-    bool may_fork;     /* a disk has gone back in a way that no node may notice */
+    bool is_watched;           /* KEPT is checked */
+    bool is_unguarded;         /* ... and no invariant that presumes one log */
+    bool may_fork;             /* a disk has gone back in a way that no node may notice */
     struct sim_image **images; /* by epoch */
     size_t image_count;
     const struct sim_image *newest; /* that was committed */

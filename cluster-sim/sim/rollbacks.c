@@ -101,7 +101,8 @@ static void change_voters(struct sim *sim)
 
 static void interrupt(struct sim *sim)
 {
-    const node_set away = sim_chance(sim, 30) ? sim_members(sim) : some_of(sim, sim_members(sim), 30);
+    const node_set away =
+        sim_chance(sim, 30) ? sim_members(sim) : some_of(sim, sim_members(sim), 30);
     script_switch_off(sim, away);
     work(sim, sim_below(sim, 1000));
     take_copies(sim);

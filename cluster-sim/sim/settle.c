@@ -49,24 +49,24 @@ bool sim_check_settled(struct sim *sim)
     return sim_moments_settled(sim);
 }
 
-struct standing {
+struct position {
     uint64_t epoch, digest, last_index, commit_index, term, turns;
 };
 
-static struct standing standing_of(struct sim_node *node)
+static struct position position_of(struct sim_node *node)
 {
     struct group_facts group;
     struct world_facts world;
     group_facts(node->node->group, &group);
     world_facts(node->node->world, &world);
-    return (struct standing){world.committed, world.digest, group.last_index, group.commit_index, group.term, node->turns};
+    return (struct position){world.committed, world.digest, group.last_index, group.commit_index, group.term, node->turns};
 }
 
 static void check_equal(struct sim *sim)
 {
-    struct standing first = standing_of(&sim->nodes[node_set_next(sim_members(sim), 0)]);
+    struct position first = position_of(&sim->nodes[node_set_next(sim_members(sim), 0)]);
     FOR_EACH_NODE (i, sim->failed == 0 ? sim_members(sim) : 0) {
-        struct standing other = standing_of(&sim->nodes[i]);
+        struct position other = position_of(&sim->nodes[i]);
         struct sim_state state;
         if (other.epoch != first.epoch || other.commit_index != first.commit_index || other.last_index != first.last_index) {
             sim_fail(sim, SIM_EXIT_LIVENESS, "LIVENESS quiet, the first node is at epoch %llu, entry %llu of %llu, node %u at epoch %llu, entry %llu of %llu",
@@ -141,7 +141,7 @@ static void await_slow_heartbeats(struct sim *sim)
 
 void sim_check_quiet(struct sim *sim)
 {
-    struct standing before[SIM_NODES_MAX + 1];
+    struct position before[SIM_NODES_MAX + 1];
     sim->quiet = true;
     FOR_EACH_NODE (i, sim_members(sim)) {
         sim->nodes[i].node->keeper.every_ms = UINT32_MAX; /* the last moment of a world at rest may be due at any time */
@@ -158,7 +158,7 @@ void sim_check_quiet(struct sim *sim)
         return;
     }
     FOR_EACH_NODE (i, sim_members(sim)) {
-        before[i] = standing_of(&sim->nodes[i]);
+        before[i] = position_of(&sim->nodes[i]);
     }
     check_equal(sim);
     sim_check_all_moments(sim);
@@ -172,7 +172,7 @@ void sim_check_quiet(struct sim *sim)
     }
     sim_run_until(sim, sim->now_ns + IDLE_SECONDS * SIM_SECOND);
     FOR_EACH_NODE (i, sim->failed == 0 ? sim_members(sim) : 0) {
-        struct standing after = standing_of(&sim->nodes[i]);
+        struct position after = position_of(&sim->nodes[i]);
         if (after.epoch != before[i].epoch || after.last_index != before[i].last_index) {
             sim_fail(sim, SIM_EXIT_INVARIANT + SIM_IDLE, "IDLE node %u went from epoch %llu, entry %llu to epoch %llu, entry %llu while nobody did anything", i,
                      (unsigned long long)before[i].epoch, (unsigned long long)before[i].last_index, (unsigned long long)after.epoch,

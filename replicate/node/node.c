@@ -362,6 +362,8 @@ static void start_group(struct node *node)
     }
     if (status == STATUS_CORRUPT) {
         node_await_repair(node, why);
+    } else if (status == STATUS_STALE) {
+        node_await_rejoin(node, why);
     } else if (status != STATUS_OK) {
         node_stand_aside(node, STORE_DISK_FAILED, "the group cannot start: %s (%s)", why, status_sentence(status));
     }
@@ -498,6 +500,7 @@ void node_tick(struct node *node)
         node_clock_tick(node);
         node_outage_tick(node);
         node_agreement_tick(node);
+        node_divergence_tick(node);
         node_memory_tick(node);
         node_events_tick(node);
     }

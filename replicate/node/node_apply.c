@@ -308,9 +308,9 @@ static void send_snapshot(void *context, uint64_t raft_id)
     catchup_send_snapshot(node->catchup, raft_id);
 }
 
-static void removed(void *context)
+static void dismissed(void *context, const char *why)
 {
-    node_become_stranger(context, "this incarnation was removed from the cluster, others have seen a newer state of its disk, or its checkpoint is a lie");
+    node_await_rejoin(context, why);
 }
 
 static void damaged(void *context, const char *damage)
@@ -328,7 +328,7 @@ struct group_ops node_group_ops(struct node *node)
         .lost = lost,
         .want_checkpoint = node_want_checkpoint,
         .send_snapshot = send_snapshot,
-        .removed = removed,
+        .dismissed = dismissed,
         .damaged = damaged,
     };
 }

@@ -239,10 +239,10 @@ void node_await_repair(struct node *node, const char *damage);
 /* The same for an intact disk. */
 void node_await_rejoin(struct node *node, const char *why);
 bool node_awaits_repair(const struct node *node);
-/* A majority that does without this node is there: what its disk still has is needed no more. */
-void node_repair(struct node *node);
-/* Give the disk's incarnation up and start anew as a stranger. Others have said that they can do without it. */
-void node_become_stranger(struct node *node, const char *why);
+/* That leader has a majority without this node. If it has all that the disk holds, erase the disk and restart. */
+void node_repair(struct node *node, const struct peers_greeting *leader);
+/* Raises and clears CONDITION_DIVERGED. */
+void node_divergence_tick(struct node *node);
 /* Take no part any more until this node is started again, and leave the disk as it is: `format` says why. */
 void node_lacks_memory(struct node *node);
 void node_stand_aside(struct node *node, enum store_disk disk, const char *format, ...) __attribute__((format(printf, 3, 4)));

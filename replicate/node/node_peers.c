@@ -16,20 +16,26 @@ static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
     hello->flags |= release_hello_flags(&release);
 }
 
+static struct peers_span own_statement(void *context)
+{
+    const struct node *node = context;
+    return group_own_statement(node->group);
+}
+
 static enum status accept_hello(void *context, unsigned peer, unsigned lane,
                                 const struct peers_hello *hello, enum peers_reason *reason)
 {
     struct node *node = context;
-    (void)lane;
     if (node_awaits_repair(node)) {
-        /* Only a node that has accepted hears the answer to its own hello. */
+        /* It has no grounds to refuse, and waits for the answer to its own hello. */
         return STATUS_OK;
     }
     if (node->disk != STORE_DISK_OK || !node_roster_accepts(node, hello)) {
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
-    const enum status status = group_accept_hello(node->group, peer, hello, reason);
+    const enum status status =
+        group_accept_hello(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
     if (status == STATUS_OK && !node_finalize_accepts(node, hello)) {
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
@@ -42,7 +48,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
     struct node *node = context;
     node_roster_peer_up(node, peer, lane);
     if (lane == PEERS_LANE_RAFT && !node_awaits_repair(node)) {
-        group_peer_up(node->group, peer, hello);
+        group_peer_up(node->group, peer, peers_greeting_of(node->peers, peer, lane));
         node_choose_cipher(node);
         node_clock_peer_up(node, peer);
         node_outage_report(node, peer);
@@ -72,11 +78,10 @@ static void peer_down(void *context, unsigned peer, unsigned lane)
 static void peer_refused(void *context, unsigned peer, unsigned lane, enum peers_reason reason)
 {
     struct node *node = context;
-    (void)lane;
     if (!node_awaits_repair(node)) {
-        group_peer_refused(node->group, peer, reason);
+        group_peer_refused(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
     } else if (reason == PEERS_REASON_REPAIR) {
-        node_repair(node);
+        node_repair(node, peers_greeting_of(node->peers, peer, lane));
     }
 }
 
@@ -162,6 +167,7 @@ struct peers_events node_peers_events(struct node *node)
     return (struct peers_events){
         .context = node,
         .own_hello = own_hello,
+        .own_statement = own_statement,
         .accept = accept_hello,
         .up = peer_up,
         .down = peer_down,

@@ -65,16 +65,10 @@ static void send_snapshot(void *context, uint64_t raft_id)
     (void)context, (void)raft_id;
 }
 
-static void removed(void *context)
-{
-    (void)context;
-    gone = true;
-}
-
 static void damaged(void *context, const char *damage)
 {
-    (void)damage;
-    removed(context);
+    (void)context, (void)damage;
+    gone = true;
 }
 
 /* -- the node -- */
@@ -91,7 +85,7 @@ static void make_group(void)
                                           .lost = lost,
                                           .want_checkpoint = want_checkpoint,
                                           .send_snapshot = send_snapshot,
-                                          .removed = removed,
+                                          .dismissed = damaged,
                                           .damaged = damaged}};
     CHECK(group_create(&group, &config) == STATUS_OK);
 }
@@ -263,7 +257,6 @@ static void receive(struct fuzz_input *input, unsigned peer)
         message.timeout_now.last_index = index;
         message.timeout_now.last_term = term;
         break;
-    case MESSAGE_REMOVED:
     case MESSAGE_TYPE_END:
         break;
     }
@@ -273,7 +266,43 @@ static void receive(struct fuzz_input *input, unsigned peer)
         header[fuzz_short(input) % raw.header_bytes] = fuzz_byte(input);
     }
     enum status status = group_message(group, peer, &raw);
-    CHECK(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_CORRUPT);
+    CHECK(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_CORRUPT || status == STATUS_REFUSED);
+}
+
+static void make_ancestry(struct fuzz_input *input, struct ancestry *out)
+{
+    *out = group_standing(group)->ancestry;
+    ancestry_truncate(out, near(input, ancestry_end(out).last));
+    const struct ancestry_span end = ancestry_end(out);
+    ancestry_extend(out, near(input, end.last), near(input, end.term));
+    if (fuzz_byte(input) == 255) {
+        ((uint8_t *)out)[fuzz_byte(input)] = fuzz_byte(input);
+    }
+}
+
+static void receive_ancestry(struct fuzz_input *input, unsigned peer)
+{
+    static struct standing_of_leader leader;
+    leader.term = near(input, vote_term(group->vote));
+    leader.commit_index = fuzz_number(input);
+    make_ancestry(input, &leader.ancestry);
+    const struct peers_message raw = {.type = GROUP_MESSAGE_ANCESTRY, .header = (const uint8_t *)&leader, .header_bytes = sizeof leader};
+    const enum status status = group_message(group, peer, &raw);
+    CHECK(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_REFUSED);
+}
+
+static struct peers_greeting greetings[NODES + 1];
+
+static void make_statement(struct fuzz_input *input, struct peers_greeting *greeting)
+{
+    struct standing standing = *group_standing(group);
+    standing.raft_id = greeting->hello.raft_id;
+    standing.configuration_index = near(input, standing.configuration_index);
+    standing.age = near(input, standing.age);
+    standing.sole_voter = (fuzz_byte(input) & 1) != 0 ? standing.raft_id : 0;
+    make_ancestry(input, &standing.ancestry);
+    memcpy(greeting->statement, &standing, sizeof standing);
+    greeting->statement_bytes = sizeof standing;
 }
 
 static void greet(struct fuzz_input *input, unsigned peer)
@@ -291,8 +320,12 @@ static void greet(struct fuzz_input *input, unsigned peer)
     if (group->peers[peer].up) {
         group_peer_down(group, peer);
     }
-    if (group_accept_hello(group, peer, &hello, &reason) == STATUS_OK) {
-        group_peer_up(group, peer, &hello);
+    greetings[peer] = (struct peers_greeting){.hello = hello};
+    if ((hello.flags & PEERS_HELLO_STATES) != 0) {
+        make_statement(input, &greetings[peer]);
+    }
+    if (group_accept_hello(group, peer, &greetings[peer], &reason) == STATUS_OK) {
+        group_peer_up(group, peer, &greetings[peer]);
     } else {
         CHECK(reason != PEERS_REASON_NONE);
     }
@@ -327,7 +360,11 @@ static void step(struct fuzz_input *input)
         }
         break;
     case 4:
-        group_peer_refused(group, peer, (enum peers_reason)((what >> 3) % 4));
+        if ((what & 0x40) != 0) {
+            receive_ancestry(input, peer);
+        } else {
+            group_peer_refused(group, peer, &greetings[peer], (enum peers_reason)((what >> 3) % 4));
+        }
         break;
     default:
         receive(input, peer);
@@ -340,6 +377,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
     struct fuzz_input input = {data, bytes};
     prepare();
+    memset(greetings, 0, sizeof greetings);
     uint8_t flags = fuzz_byte(&input);
     struct disk_superblock superblock = make_superblock(&input, flags);
     if ((flags & 1) != 0) {

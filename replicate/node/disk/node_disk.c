@@ -14,23 +14,6 @@ static uint64_t fresh_incarnation(const struct node *node)
     return incarnation;
 }
 
-void node_become_stranger(struct node *node, const char *why)
-{
-    if (node->restarting || node->roster.is_removed) {
-        return;
-    }
-    if (node_is_sole_voter(node) && !node_awaits_repair(node)) {
-        /* There is nobody to join: what is left of the disk stays as it is. */
-        node_stand_aside(node, STORE_DISK_CORRUPT, "%s: a cluster of one node has no other copy of its world", why);
-        return;
-    }
-    if (store_adopt(node->store, fresh_incarnation(node)) != STATUS_OK) {
-        node_stand_aside(node, STORE_DISK_FAILED, "%s; and the disk cannot be written: the new incarnation may not be on it", why);
-        return;
-    }
-    node_restart(node, why);
-}
-
 void node_stand_aside(struct node *node, enum store_disk disk, const char *format, ...)
 {
     if (node->restarting || node->disk != STORE_DISK_OK) {
@@ -75,24 +58,50 @@ void node_await_rejoin(struct node *node, const char *why)
 {
     node->damaged_id = raft_id_make(node->boot->node_number, fresh_incarnation(node));
     node_stand_aside(node, STORE_DISK_CORRUPT,
-                     "%s: nothing is damaged; the node rejoins when a majority of the others runs",
+                     "%s: nothing is damaged; the node keeps its disk, and rejoins when a majority "
+                     "of the others runs and has all its commits",
                      why);
 }
 
-void node_repair(struct node *node)
+void node_repair(struct node *node, const struct peers_greeting *leader)
 {
+    bool is_lossy = false;
+    if (!group_may_give_up(node->group, leader, &is_lossy)) {
+        return;
+    }
+    if (is_lossy) {
+        node_event(node, LOG_ERROR, EVENT_DISK,
+                   "node %u ran an old copy of its disk: it gives up what it committed alone, and "
+                   "rejoins the cluster of node %u",
+                   (unsigned)node->boot->node_number, raft_id_node(leader->hello.raft_id));
+    }
     if (store_rejoin(node->store, fresh_incarnation(node)) != STATUS_OK) {
         node->disk = STORE_DISK_FAILED;
         snprintf(node->disk_reason, sizeof node->disk_reason, "the corrupt disk cannot be written: the new incarnation may not be on it");
         node_log(node, LOG_ERROR, "%s", node->disk_reason);
         return;
     }
-    node_restart(node, "its disk is corrupt and a majority does without it: it joins as a stranger under a new incarnation");
+    node_restart(node, "a majority does without its disk: it joins as a stranger under a new incarnation");
 }
 
 bool node_awaits_repair(const struct node *node)
 {
     return !node->restarting && node->disk == STORE_DISK_CORRUPT && node->damaged_id != 0;
+}
+
+void node_divergence_tick(struct node *node)
+{
+    const unsigned self = node->boot->node_number;
+    const unsigned peer = node_set_next(group_diverged(node->group), 0);
+    if (peer != 0) {
+        node_condition_raise(node, CONDITION_DIVERGED,
+                             "nodes %u and %u have different commits, as disks have gone back in "
+                             "time; both keep theirs",
+                             self, peer);
+    } else {
+        node_condition_clear(node, CONDITION_DIVERGED, "node %u and its peers agree on all commits",
+                             self);
+    }
 }
 
 /* -- the start -- */

@@ -44,7 +44,7 @@ static enum peers_reason answer_to_damaged(struct cluster_node *node, unsigned d
     struct peers_hello hello = {0};
     enum peers_reason reason = PEERS_REASON_NONE;
     group_damaged_hello(raft_id_make(damaged, 77), &hello);
-    assert_int_equal(group_accept_hello(node->group, damaged, &hello, &reason), STATUS_REFUSED);
+    assert_int_equal(group_accept_hello(node->group, damaged, &(struct peers_greeting){.hello = hello}, &reason), STATUS_REFUSED);
     return reason;
 }
 
@@ -207,7 +207,7 @@ static enum peers_reason answer_to_lost_entry(uint64_t terms_ahead)
     next_boot(&hello, 1000);
     hello.term += terms_ahead;
     enum peers_reason reason = PEERS_REASON_NONE;
-    const enum status status = group_accept_hello(leader->group, follower->number, &hello, &reason);
+    const enum status status = group_accept_hello(leader->group, follower->number, &(struct peers_greeting){.hello = hello}, &reason);
     assert_int_equal(status, reason == PEERS_REASON_NONE ? STATUS_OK : STATUS_REFUSED);
     cluster_destroy(cluster);
     return reason;
@@ -250,7 +250,7 @@ static void test_group_older_copy_that_was_started_as_often_is_refused_by_a_foll
     assert_int_equal(shown.boot_number, own.boot_number);
     enum peers_reason reason = PEERS_REASON_NONE;
     for (unsigned more = 0; more < 2 * DISK_LIVES; more++) { /* once refused it is refused for good */
-        assert_int_equal(group_accept_hello(other->group, node->number, &shown, &reason), STATUS_REFUSED);
+        assert_int_equal(group_accept_hello(other->group, node->number, &(struct peers_greeting){.hello = shown}, &reason), STATUS_REFUSED);
         assert_int_equal(reason, PEERS_REASON_STALE);
         next_boot(&shown, 1000 + more);
     }
@@ -258,7 +258,7 @@ static void test_group_older_copy_that_was_started_as_often_is_refused_by_a_foll
         next_boot(&own, 2000 + more); /* of the disk itself nobody saw these: but it remembers the one that was seen */
     }
     struct cluster_node *third = other == cluster_leader(cluster) ? cluster_follower(cluster, other, 0) : cluster_leader(cluster);
-    assert_int_equal(group_accept_hello(third->group, node->number, &own, &reason), STATUS_OK);
+    assert_int_equal(group_accept_hello(third->group, node->number, &(struct peers_greeting){.hello = own}, &reason), STATUS_OK);
     cluster_isolate(cluster, node->number, false);
     assert_true(cluster_heals(cluster));
     assert_int_equal(node->removed_count, 1);

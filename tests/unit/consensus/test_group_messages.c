@@ -62,11 +62,6 @@ static void test_group_message_of_a_term_that_jumps_far_changes_nothing_but_the_
     struct group_facts facts = cluster_facts(follower);
     static struct message message;
     memset(&message, 0, sizeof message);
-    message.type = MESSAGE_REMOVED;
-    message.removed.front = (struct message_front){.from = cluster_facts(leader).raft_id, .to = facts.raft_id, .term = facts.term + GROUP_TERM_JUMP_MAX + 1};
-    assert_int_equal(forge(leader, follower, &message, NULL, 0), STATUS_OK);
-    assert_true(cluster_facts(follower).started);
-    memset(&message, 0, sizeof message);
     message.type = MESSAGE_APPEND;
     message.append.front = (struct message_front){.from = cluster_facts(leader).raft_id, .to = facts.raft_id, .term = facts.term + 3 * GROUP_TERM_JUMP_MAX};
     message.append.previous_index = facts.last_index;
@@ -75,7 +70,7 @@ static void test_group_message_of_a_term_that_jumps_far_changes_nothing_but_the_
     message.entries[0] = (struct message_entry){.term = message.append.front.term, .type = LOG_BARRIER};
     assert_int_equal(forge(leader, follower, &message, NULL, 0), STATUS_OK);
     assert_int_equal(cluster_facts(follower).last_index, facts.last_index);
-    assert_int_equal(cluster_facts(follower).term, facts.term + 2 * GROUP_TERM_JUMP_MAX);
+    assert_int_equal(cluster_facts(follower).term, facts.term + GROUP_TERM_JUMP_MAX);
     assert_true(cluster_heals(cluster));
     cluster_destroy(cluster);
 }
@@ -426,27 +421,6 @@ static void test_group_messages_that_cannot_be_are_invalid_or_dropped(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_group_removed_is_believed_only_of_a_term_that_is_not_older(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_elected(3, 22);
-    struct cluster_node *leader = cluster_leader(cluster), *follower = cluster_follower(cluster, leader, 0);
-    assert_true(cluster_until(cluster, cluster_agrees, 1000));
-    static struct message message;
-    memset(&message, 0, sizeof message);
-    message.type = MESSAGE_REMOVED;
-    message.removed.front = (struct message_front){
-        .from = cluster_facts(leader).raft_id, .to = cluster_facts(follower).raft_id, .term = cluster_facts(follower).term - 1};
-    assert_int_equal(forge(leader, follower, &message, NULL, 0), STATUS_OK);
-    assert_true(cluster_facts(follower).started);
-    message.removed.front.term++;
-    assert_int_equal(forge(leader, follower, &message, NULL, 0), STATUS_OK);
-    assert_false(cluster_facts(follower).started);
-    assert_true(cluster_heals(cluster));
-    assert_int_equal(follower->removed_count, 1);
-    cluster_destroy(cluster);
-}
-
 static void test_group_hello_of_numbers_that_cannot_be_is_refused(void **state)
 {
     (void)state;
@@ -460,7 +434,7 @@ static void test_group_hello_of_numbers_that_cannot_be_is_refused(void **state)
                                     .last_index = field == 2 ? too_much : 100,
                                     .last_term = field == 3 ? too_much : 100};
         enum peers_reason reason = PEERS_REASON_NONE;
-        assert_int_equal(group_accept_hello(leader->group, follower->number, &hello, &reason), STATUS_REFUSED);
+        assert_int_equal(group_accept_hello(leader->group, follower->number, &(struct peers_greeting){.hello = hello}, &reason), STATUS_REFUSED);
         assert_int_equal(reason, PEERS_REASON_NOT_NOW);
     }
     assert_true(cluster_heals(cluster));
@@ -477,7 +451,7 @@ static uint64_t near(uint64_t *random, uint64_t value, uint32_t below, uint32_t 
 static size_t make_lie(struct cluster *cluster, uint64_t *random, const struct group_facts *facts, uint64_t from, struct message *message, uint8_t *body)
 {
     memset(message, 0, sizeof *message);
-    message->type = (enum message_type)(MESSAGE_APPEND + test_random_below(random, MESSAGE_REMOVED - MESSAGE_APPEND));
+    message->type = (enum message_type)(MESSAGE_APPEND + test_random_below(random, MESSAGE_TYPE_END - MESSAGE_APPEND));
     message->front = (struct message_front){.from = from, .to = facts->raft_id, .term = near(random, facts->term, 1, test_random_below(random, 20) == 0)};
     uint64_t index = near(random, facts->last_index, 6, 3), term = near(random, message->front.term, 2, 0), bytes = 0;
     switch (message->type) {
@@ -546,7 +520,7 @@ static void test_group_rogue_with_a_valid_key_aborts_nobody(void **state)
             static uint8_t body[3 * MEMBERS_BYTES_MAX];
             size_t bytes = make_lie(cluster, &random, &facts, cluster_facts(rogue).raft_id, &message, body);
             enum status status = forge(rogue, victim, &message, body, bytes);
-            assert_true(status == STATUS_OK || status == STATUS_INVALID);
+            assert_true(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_REFUSED);
             if (test_random_below(&random, 20) == 0) {
                 group_check(victim->group);
                 cluster_run(cluster, test_random_below(&random, 30));
@@ -575,7 +549,6 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_group_log_that_a_rogue_leader_filled_takes_what_was_committed_instead),
         cmocka_unit_test(test_group_node_without_room_for_a_barrier_does_not_stand),
         cmocka_unit_test(test_group_messages_that_cannot_be_are_invalid_or_dropped),
-        cmocka_unit_test(test_group_removed_is_believed_only_of_a_term_that_is_not_older),
         cmocka_unit_test(test_group_hello_of_numbers_that_cannot_be_is_refused),
         cmocka_unit_test(test_group_rogue_with_a_valid_key_aborts_nobody),
     };

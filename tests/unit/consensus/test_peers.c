@@ -53,6 +53,46 @@ static void test_peers_hello_not_accepted_tells_the_peer_why(void **state)
     }
 }
 
+static void test_peers_statements_precede_the_verdict_if_both_make_one(void **state)
+{
+    (void)state;
+    const struct {
+        const char *of_two;
+        size_t bytes_of_one, bytes_of_two;
+        bool is_up;
+    } cases[] = {{"seven", 3, 5, true}, {NULL, 0, 0, true}, {"", 3, 0, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct linked_cluster *cluster = linked_make(LINKED_WIDE);
+        struct linked_node *one = &cluster->nodes[1], *two = &cluster->nodes[2];
+        one->statement = "six";
+        two->statement = cases[i].of_two;
+        fake_links_up(&cluster->links, 1, 2, 0);
+        linked_settle(cluster);
+        assert_int_equal(one->ups[2][0], cases[i].is_up);
+        assert_int_equal(peers_greeting_of(one->peers, 2, 0)->statement_bytes, cases[i].bytes_of_two);
+        if (cases[i].is_up) {
+            assert_int_equal(peers_greeting_of(two->peers, 1, 0)->statement_bytes, cases[i].bytes_of_one);
+        }
+        linked_free(cluster);
+    }
+}
+
+static void test_peers_that_refuse_each_other_both_hear_why(void **state)
+{
+    (void)state;
+    struct linked_cluster *cluster = linked_make(LINKED_WIDE);
+    struct linked_node *one = &cluster->nodes[1], *two = &cluster->nodes[2];
+    one->statement = two->statement = "mine";
+    one->accept_status = two->accept_status = STATUS_REFUSED;
+    one->accept_reason = PEERS_REASON_STALE;
+    two->accept_reason = PEERS_REASON_REPLACED;
+    fake_links_up(&cluster->links, 1, 2, 0);
+    linked_settle(cluster);
+    assert_int_equal(one->refused_by[2], PEERS_REASON_REPLACED);
+    assert_int_equal(two->refused_by[1], PEERS_REASON_STALE);
+    linked_free(cluster);
+}
+
 static void test_peers_refused_peer_that_stays_is_cut_off(void **state)
 {
     (void)state;
@@ -341,6 +381,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_peers_link_up_gives_both_the_hello),
         cmocka_unit_test(test_peers_hello_not_accepted_tells_the_peer_why),
+        cmocka_unit_test(test_peers_statements_precede_the_verdict_if_both_make_one),
+        cmocka_unit_test(test_peers_that_refuse_each_other_both_hear_why),
         cmocka_unit_test(test_peers_refused_peer_that_stays_is_cut_off),
         cmocka_unit_test(test_peers_refused_again_and_again_says_so_once_in_its_time),
         cmocka_unit_test(test_peers_hello_of_another_node_number_is_a_violation),

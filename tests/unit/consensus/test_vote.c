@@ -247,6 +247,42 @@ static void test_vote_failed_write_is_never_durable(void **state)
     fake_machine_destroy(&bench.fake);
 }
 
+static void test_vote_dismissal_is_durable_only_after_the_flush_and_ends_with_the_incarnation(void **state)
+{
+    (void)state;
+    struct bench bench;
+    make(&bench, 1);
+    vote_dismiss(bench.vote, DISMISSAL_STALE);
+    assert_false(vote_durable(bench.vote));
+    settle(&bench);
+    assert_int_equal(restart_as(&bench, self), STATUS_OK);
+    assert_int_equal(vote_standing(bench.vote)->dismissal, DISMISSAL_STALE);
+    assert_int_equal(restart_as(&bench, self + 0x100), STATUS_OK);
+    assert_int_equal(vote_standing(bench.vote)->dismissal, DISMISSAL_NONE);
+    fake_machine_destroy(&bench.fake);
+}
+
+static void test_vote_without_a_standing_counts_and_the_other_slot_gives_that(void **state)
+{
+    (void)state;
+    struct bench bench;
+    make(&bench, 1);
+    ancestry_extend(&vote_standing(bench.vote)->ancestry, 40, 7);
+    vote_set(bench.vote, 7, 0x4202);
+    settle(&bench);
+    for (uint64_t slot = SLOT_B; slot >= SLOT_A; slot -= DISK_BLOCK_BYTES) {
+        static _Alignas(DISK_BLOCK_BYTES) uint8_t block[DISK_BLOCK_BYTES];
+        const struct machine *machine = &bench.fake.machine;
+        assert_int_equal(machine->block_read(machine->context, slot, block, sizeof block), STATUS_OK);
+        memset(block + VOTE_STANDING_OFFSET, 0, sizeof block - VOTE_STANDING_OFFSET);
+        assert_int_equal(machine->block_write(machine->context, slot, block, sizeof block), STATUS_OK);
+        assert_int_equal(restart_as(&bench, self), STATUS_OK);
+        assert_int_equal(vote_voted_for(bench.vote), 0x4202);
+        assert_int_equal(ancestry_end(&vote_standing(bench.vote)->ancestry).last, slot == SLOT_B ? 40 : 0);
+    }
+    fake_machine_destroy(&bench.fake);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -259,6 +295,8 @@ int main(void)
         cmocka_unit_test(test_vote_power_cuts_at_random_never_forget_what_was_durable),
         cmocka_unit_test(test_vote_evidence_grows_is_kept_and_makes_room),
         cmocka_unit_test(test_vote_failed_write_is_never_durable),
+        cmocka_unit_test(test_vote_dismissal_is_durable_only_after_the_flush_and_ends_with_the_incarnation),
+        cmocka_unit_test(test_vote_without_a_standing_counts_and_the_other_slot_gives_that),
     };
     return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
 }

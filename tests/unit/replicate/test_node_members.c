@@ -111,7 +111,8 @@ static void test_members_sole_voter_with_a_spare_never_gives_up_its_disk(void **
     start_spare(2);
     struct nodes_node *sole = leader();
     const uint64_t id = nodes_raft_id(sole);
-    node_become_stranger(sole->node, "a peer asks for it");
+    node_await_rejoin(sole->node, "a peer asks for it");
+    pass_seconds(3);
     reboot(sole);
     assert_int_equal(nodes_raft_id(leader()), id);
 }

@@ -103,8 +103,9 @@ static void adopt(struct cluster_node *node)
     node->checkpoint_state = 0;
 }
 
-static void removed(void *context)
+static void dismissed(void *context, const char *why)
 {
+    (void)why;
     struct cluster_node *node = context;
     node->removed_count++;
     adopt(node);
@@ -188,16 +189,27 @@ static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
     group_own_hello(((struct cluster_node *)context)->group, peer, hello);
 }
 
+static struct peers_span own_statement(void *context)
+{
+    return group_own_statement(((struct cluster_node *)context)->group);
+}
+
+static const struct peers_greeting *greeting_of(void *context, unsigned peer, unsigned lane)
+{
+    return peers_greeting_of(((struct cluster_node *)context)->peers, peer, lane);
+}
+
 static enum status accept_hello(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello, enum peers_reason *reason)
 {
-    (void)lane;
-    return group_accept_hello(((struct cluster_node *)context)->group, peer, hello, reason);
+    (void)hello;
+    return group_accept_hello(((struct cluster_node *)context)->group, peer, greeting_of(context, peer, lane), reason);
 }
 
 static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)
 {
+    (void)hello;
     if (lane == PEERS_LANE_RAFT) {
-        group_peer_up(((struct cluster_node *)context)->group, peer, hello);
+        group_peer_up(((struct cluster_node *)context)->group, peer, greeting_of(context, peer, lane));
     }
 }
 
@@ -210,8 +222,7 @@ static void peer_down(void *context, unsigned peer, unsigned lane)
 
 static void peer_refused(void *context, unsigned peer, unsigned lane, enum peers_reason reason)
 {
-    (void)lane;
-    group_peer_refused(((struct cluster_node *)context)->group, peer, reason);
+    group_peer_refused(((struct cluster_node *)context)->group, peer, greeting_of(context, peer, lane), reason);
 }
 
 static enum status peer_message(void *context, unsigned peer, unsigned lane, const struct peers_message *message)
@@ -282,7 +293,7 @@ static void try_start(struct cluster_node *node)
 {
     node->start_status = group_start(node->group, &node->superblock, node->reason);
     node->start_wanted = node->start_status == STATUS_BUSY;
-    if (node->start_status == STATUS_CORRUPT) {
+    if (node->start_status == STATUS_CORRUPT || node->start_status == STATUS_STALE) {
         node->removed_count++;
         adopt(node);
         node->start_wanted = true;
@@ -306,7 +317,7 @@ void cluster_power_on(struct cluster_node *node)
                 .lost = lost,
                 .want_checkpoint = want_checkpoint,
                 .send_snapshot = send_snapshot,
-                .removed = removed,
+                .dismissed = dismissed,
                 .damaged = damaged},
     };
     enum status status = group_create(&node->group, &config);
@@ -320,6 +331,7 @@ void cluster_power_on(struct cluster_node *node)
     memcpy(peers_config.cluster_id, node->boot.cluster_id, sizeof peers_config.cluster_id);
     struct peers_events events = {.context = node,
                                   .own_hello = own_hello,
+                                  .own_statement = own_statement,
                                   .accept = accept_hello,
                                   .up = peer_up,
                                   .down = peer_down,

@@ -19,6 +19,13 @@ void linked_own_hello(void *context, unsigned peer, struct peers_hello *hello)
     hello->boot_number = node->boot_number;
     hello->term = 40 + node->number;
     hello->last_index = 400 + node->number;
+    hello->flags = node->statement != NULL ? PEERS_HELLO_STATES : 0;
+}
+
+static struct peers_span own_statement(void *context)
+{
+    const struct linked_node *node = context;
+    return (struct peers_span){node->statement, strlen(node->statement)};
 }
 
 static enum status accept_hello(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello, enum peers_reason *reason)
@@ -128,6 +135,7 @@ struct peers_events linked_events_of(struct linked_node *node)
 {
     return (struct peers_events){.context = node,
                                  .own_hello = linked_own_hello,
+                                 .own_statement = own_statement,
                                  .accept = accept_hello,
                                  .up = up,
                                  .down = down,

@@ -26,6 +26,7 @@ struct linked_node {
     struct peers *peers;
     uint64_t boot_number;
     uint64_t raft_id;               /* told in the hello */
+    const char *statement;          /* NULL: it makes none */
     enum status accept_status;
     enum peers_reason accept_reason;
     enum status message_status;
