@@ -194,4 +194,5 @@ void node_roster_report(const struct node *node, const struct node_answer *answe
         report_member(node, answer, number, node_set_has(ready, number),
                       node_set_has(waiting, number));
     }
+    node_lineage_report(node, answer);
 }

@@ -74,6 +74,10 @@ void node_datagram_received(struct node *node, const void *data, size_t bytes)
     if (node->restarting || node->roster.is_removed) {
         return;
     }
+    node_lineage_receive(node, data, bytes);
+    if (node_is_suspended(node)) {
+        return;
+    }
     const struct roster *roster =
         roster_broadcast_receive(&node->roster.state->broadcast, data, bytes);
     if (roster != NULL) {

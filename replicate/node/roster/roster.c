@@ -155,6 +155,9 @@ void node_roster_load(struct node *node)
         node->first = NULL; /* a cluster with a roster has started before */
         use_current(node);
     }
+    if (!node->roster.is_removed) {
+        node_lineage_load(node);
+    }
 }
 
 /* The boot module's roster may be older than the lost one. It serves only a sole voter, which
@@ -259,7 +262,8 @@ static bool lacks_link(const struct node *node)
 
 static bool should_announce(const struct node *node)
 {
-    return !node->restarting && !node->roster.is_removed && lacks_link(node);
+    return !node->restarting && !node->roster.is_removed && !node_is_suspended(node) &&
+           lacks_link(node);
 }
 
 void node_roster_tick(struct node *node)
@@ -270,10 +274,14 @@ void node_roster_tick(struct node *node)
     if (should_announce(node)) {
         roster_broadcast_announce(&node->roster.state->broadcast);
     }
+    node_lineage_tick(node);
 }
 
 uint64_t node_roster_deadline_ns(const struct node *node)
 {
-    return should_announce(node) ? roster_broadcast_due_ns(&node->roster.state->broadcast)
-                                 : UINT64_MAX;
+    const uint64_t announce_ns = should_announce(node)
+                                     ? roster_broadcast_due_ns(&node->roster.state->broadcast)
+                                     : UINT64_MAX;
+    const uint64_t lineage_ns = node_lineage_deadline_ns(node);
+    return announce_ns < lineage_ns ? announce_ns : lineage_ns;
 }
