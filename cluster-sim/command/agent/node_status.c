@@ -19,6 +19,8 @@
 #include "crypto/identity.h"
 #include "replicate/agent/member.h"
 
+#define TAKES_NO_PART " takes no part: "
+
 enum { LOG_TAIL_BYTES = 1 << 18 };
 
 /* --- What it does --- */
@@ -31,7 +33,7 @@ static const struct {
     {" info this node leads in term ", "it leads, and takes up the world"},
     {" info this node hosts the world ", "it runs the world"},
     {" info this node no longer leads", "it is a follower"},
-    {" takes no part: ", "it takes no part: "}, /* and why */
+    {TAKES_NO_PART, "it" TAKES_NO_PART}, /* and why */
 };
 
 /* Uses the last matching line. Only the tail of the log is read. */
@@ -164,9 +166,10 @@ enum outcome node_status_print(const struct cluster *cluster, unsigned node, boo
     status_world_knock(cluster, &status);
     text_copy(status.world_state, sizeof status.world_state,
               status.world_answers ? "running" : "none");
+    const bool takes_part = about->pid != 0 && strstr(about->absence, TAKES_NO_PART) == NULL;
     status.state = !status.world_answers ? CLUSTER_NO_QUORUM
-                   : about->pid == 0     ? CLUSTER_DEGRADED
-                                         : CLUSTER_OK;
+                   : takes_part          ? CLUSTER_OK
+                                         : CLUSTER_DEGRADED;
     about->space = host_space_measure(node);
     status_conditions_judge(&status);
     if (json) {

@@ -198,12 +198,44 @@ static void advise_release(const struct cluster *cluster, const struct cluster_s
     }
 }
 
+/* Only the keys from before `recover` can read its disk. */
+static void advise_suspended(const struct cluster *cluster, const struct cluster_status *status,
+                             unsigned node, FILE *to)
+{
+    char directory[HOSTS_NODE_DIRECTORY_BYTES];
+    const char *host = placement_host(cluster, node);
+    const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
+    say(cluster, status, node, "  ", "node @n: @r; its disk may have changes that were lost", to);
+    if (host != NULL && !is_bare_metal) {
+        fprintf(to, "    to save them, as root on %s: eidolon backup %s FILE\n",
+                hosts_address_of(host), hosts_node_directory(cluster->id, node, directory));
+    } else {
+        say(cluster, status, node, "    ",
+            "to save them, back up from a directory with the earlier keys (docs/backup.md)", to);
+    }
+    const char *next = "then let it join with a blank disk: @e deploy @d @h";
+    if (status->leader == 0) {
+        next = "the world continues in the directory where `recover` was run";
+    } else if (host == NULL) {
+        next = "then let it join with a blank disk: @e node replace @d @n";
+    } else if (is_bare_metal) {
+        next = "then install it again (docs/bare-metal.md)";
+    } else if (status->nodes[node].answered) { /* it has kept its identity */
+        next = "then let it join with a blank disk: @e deploy @d @h --force";
+    }
+    say(cluster, status, node, "    ", next, to);
+}
+
 static void advise_node(const struct cluster *cluster, const struct cluster_status *status,
                         unsigned node, FILE *to)
 {
     enum node_need need = status->nodes[node].need;
     const struct advice *advice = &advices[need];
     const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
+    if (status_is_suspended(status, node)) {
+        advise_suspended(cluster, status, node, to);
+        return;
+    }
     if (status->nodes[node].awaits_first_disk) {
         say(cluster, status, node, "  ",
             "node @n has a blank disk; with all machines on, send it the world: @e start @d", to);

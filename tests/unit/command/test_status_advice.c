@@ -450,6 +450,21 @@ static void test_status_advice_unfinished_change_names_its_command(void **state)
     assert_null(strstr(bench.text, "lose-disk"));
 }
 
+static void test_status_advice_suspended_node_is_saved_before_it_joins(void **state)
+{
+    (void)state;
+    set_up(3, true);
+    set(1, &well);
+    set(2, &well);
+    set(3, &(struct node_case){.down = true, .host_silent = true, .never_seen = true});
+    elect();
+    status_roster_take(&bench.status.nodes[2].roster, "lineage suspended 0 hears_suspended 10");
+    assert_degraded("node 3: it is suspended");
+    assert_non_null(strstr(bench.text, "as root on c: eidolon backup /var/lib/eidolon/"));
+    assert_non_null(strstr(bench.text, "eidolon deploy plant c\n"));
+    assert_null(strstr(bench.text, "node 1:")); /* anybody can make the nodes hear that */
+}
+
 static void test_status_advice_spare_does_not_make_a_disk_dispensable(void **state)
 {
     const struct node_case slow = {.health = "slow"};
@@ -496,6 +511,7 @@ int main(void)
         cmocka_unit_test(test_status_advice_spare_is_well_only_when_ready),
         cmocka_unit_test(test_status_advice_replaced_voter_is_a_spare),
         cmocka_unit_test(test_status_advice_unfinished_change_names_its_command),
+        cmocka_unit_test(test_status_advice_suspended_node_is_saved_before_it_joins),
         cmocka_unit_test(test_status_advice_spare_does_not_make_a_disk_dispensable),
         cmocka_unit_test(test_status_node_of_a_silent_host_is_up_only_once_it_votes),
     };

@@ -199,7 +199,11 @@ static void complete_needs(const struct cluster *cluster, struct cluster_status 
     unsigned never_seen = 0;
     FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
-        if (about->need == NEED_NOTHING && about->reason[0] != 0) {
+        if (status_is_suspended(status, node)) {
+            about->need = NEED_LOOK;
+            text_copy(about->reason, sizeof about->reason,
+                      "it is suspended, as it has the world from before a `recover`");
+        } else if (about->need == NEED_NOTHING && about->reason[0] != 0) {
             about->need = NEED_LOOK;
         } else if (about->never_seen && about->state == NODE_DOWN && !node_is_bare_metal(about) &&
                    !(about->unknown && status->world_answers)) {

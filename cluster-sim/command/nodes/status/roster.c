@@ -29,7 +29,12 @@ static void take_member(struct roster_report *report, const char *line)
 void status_roster_take(struct roster_report *report, const char *line)
 {
     uint64_t generation, keys;
-    unsigned removed, ready, settled;
+    unsigned removed, ready, settled, suspended, heard;
+    if (sscanf(line, "lineage suspended %1u hears_suspended %9u", &suspended, &heard) == 2) {
+        report->is_suspended = suspended == 1;
+        report->hears_suspended = heard;
+        return;
+    }
     if (sscanf(line,
                "roster generation %18" SCNu64 " keys %9" SCNu64
                " removed %1u ready %1u settled %1u",
@@ -43,6 +48,17 @@ void status_roster_take(struct roster_report *report, const char *line)
     report->is_removed = removed == 1;
     report->is_ready = ready == 1;
     report->is_settled = settled == 1;
+}
+
+bool status_is_suspended(const struct cluster_status *status, unsigned node)
+{
+    const struct node_status *about = &status->nodes[node];
+    bool is_heard = false, is_linked = false;
+    for (unsigned by = 1; by <= COMMAND_NODES_MAX; by++) {
+        is_heard |= node_set_has(status->nodes[by].roster.hears_suspended, node);
+        is_linked |= status->nodes[by].peers[node].link;
+    }
+    return about->host_silent ? is_heard && !is_linked : about->roster.is_suspended;
 }
 
 bool status_awaits_vote(const struct cluster_status *status, unsigned node)

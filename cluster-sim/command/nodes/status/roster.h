@@ -1,4 +1,5 @@
-/* What a node reports of its roster: the lines `roster` and `member` of include/management.h. */
+/* What a node reports of its roster: the lines `roster`, `member` and `lineage` of
+ * include/management.h. */
 #ifndef EIDOLON_COMMAND_NODES_STATUS_ROSTER_H
 #define EIDOLON_COMMAND_NODES_STATUS_ROSTER_H
 
@@ -15,11 +16,16 @@ struct roster_report {
     node_set ready;                    /* only a leader knows it of others */
     node_set waiting;                  /* they have all data, and await other newcomers to vote */
     node_set linked;
+    bool is_suspended;                           /* `recover` has ended its lineage */
+    node_set hears_suspended;                    /* unauthenticated */
     uint64_t generations[COMMAND_NODES_MAX + 1]; /* of those, by node number */
 };
 
 /* Parse one line of a node's status. Others, and malformed ones, are ignored. */
 void status_roster_take(struct roster_report *report, const char *line);
+
+/* Is the machine of `node` suspended by a `recover`? If it cannot be asked, others may hear it. */
+bool status_is_suspended(const struct cluster_status *status, unsigned node);
 
 /* Is `node` one of the leader's `waiting`? */
 bool status_awaits_vote(const struct cluster_status *status, unsigned node);
