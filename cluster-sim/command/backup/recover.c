@@ -31,7 +31,9 @@
 static struct cluster_status status;
 static struct recovery recovery;
 static bool ran[COMMAND_NODES_MAX + 1]; /* before we came */
+static unsigned chosen;                 /* the source that the user has named; or 0 */
 static bool has_loss;                   /* beyond the last changes of the lost disks */
+static bool has_cold_reboot;            /* an unfinished one, also after the recovery */
 
 static volatile sig_atomic_t interrupted;
 
@@ -103,13 +105,13 @@ static void look(const struct cluster *cluster)
 static enum outcome check_alone(const struct cluster *cluster)
 {
     const char *name = command_name(), *shown = cluster->shown;
-    if (status.leader != 0) {
+    if (status.leader != 0 && chosen == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
             "%s needs no recovery: node %u%s leads a majority; check the nodes: %s status %s",
             shown, status.leader, host_of(cluster, status.leader), name, shown);
     }
-    if (status.world_answers) {
+    if (status.world_answers && (status.leader == 0 || chosen == 0)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "%s needs no recovery: its world answers, so a majority of its nodes runs, though not "
@@ -200,8 +202,12 @@ static void discount_corrupt_disks(const struct cluster *cluster)
 static enum outcome read_survivor(const struct cluster *cluster)
 {
     char reason[REASON_BYTES_MAX] = "";
-    enum status found = world_source_of_survivor(&recovery.source, cluster, recovery.absent,
-                                                 &recovery.survivors, reason);
+    bool ignored[COMMAND_NODES_MAX + 1] = {false};
+    FOR_EACH_NODE (node, cluster->members) {
+        ignored[node] = recovery.absent[node] || (chosen != 0 && node != chosen);
+    }
+    enum status found =
+        world_source_of_survivor(&recovery.source, cluster, ignored, &recovery.survivors, reason);
     if (check_releases(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
@@ -212,6 +218,9 @@ static enum outcome read_survivor(const struct cluster *cluster)
     bool absent = false;
     FOR_EACH_NODE (node, cluster->members) {
         const char *why = recovery.survivors.reasons[node];
+        if (chosen != 0 && node != chosen) {
+            continue;
+        }
         absent |= recovery.absent[node];
         progress("  node %u%s: %s", node, host_of(cluster, node),
                  recovery.absent[node] ? "its host does not answer" : why);
@@ -249,6 +258,25 @@ static enum outcome check_roster(struct cluster *cluster)
                         cluster->shown, recovery.survivors.node, command_name(), cluster->shown);
 }
 
+/* A second recovery from the same disks would make a second world. */
+static enum outcome check_lineage(const struct cluster *cluster)
+{
+    static uint8_t block[DISK_BLOCK_BYTES];
+    const struct machine *disk = store_file_machine(recovery.source.file);
+    const struct seal_keys *keys = store_file_keys(recovery.source.file);
+    (void)(lineage_read(disk, keys, LINEAGE_DISK_OFFSET, block, &recovery.notices) ||
+           lineage_read(disk, keys, LINEAGE_FIRST_DISK_OFFSET, block, &recovery.notices));
+    if (recovery.notices.ended_node == 0) {
+        return OUTCOME_OK;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "not recovered: this world was recovered before, and node %u%s is "
+                        "suspended; use the directory in which `recover` was run, or save what "
+                        "this disk has: %s backup %s FILE",
+                        recovery.survivors.node, host_of(cluster, recovery.survivors.node),
+                        command_name(), cluster->shown);
+}
+
 /* An earlier `recover` ended before it started the nodes: the survivor is the only member. */
 static bool is_recovered(const struct cluster *cluster)
 {
@@ -281,7 +309,7 @@ static enum outcome check_lost(const struct cluster *cluster)
         cluster->shown, nodes, command_name(), cluster->shown, command_name(), cluster->shown);
 }
 
-/* --- Restore points: the new disks have none --- */
+/* --- Restore points --- */
 
 static bool is_on_a_disk(const struct cluster *cluster, unsigned point)
 {
@@ -309,16 +337,19 @@ static enum outcome check_unfinished(const struct cluster *cluster, bool force)
     if (found.point == 0) {
         return OUTCOME_OK;
     }
-    if (!force && is_on_a_disk(cluster, found.point)) {
+    const bool exists = is_on_a_disk(cluster, found.point);
+    if (exists && !recovery.keeps_points && !force) {
         return outcome_fail(OUTCOME_FAILED,
                             "not recovered: %s is unfinished, so only restore point %u has all "
-                            "data, and `recover` would delete it; save it: %s backup %s FILE --at "
-                            "%u; then restore that, or recover the present world with --force",
+                            "data, and it would be deleted; save it: %s backup %s FILE --at %u; "
+                            "then restore that, or recover the present world with --force",
                             found.what, found.point, command_name(), cluster->shown, found.point);
     }
     progress("warning: %s is unfinished, so the world lacks data of restore point %u%s", found.what,
-             found.point, force ? "" : ", which no remaining disk has");
+             found.point, exists ? "" : ", which no remaining disk has");
     has_loss = true;
+    has_cold_reboot =
+        recovery.keeps_points && restore_point_of_cold_reboot(&recovery.source.points) != 0;
     return OUTCOME_OK;
 }
 
@@ -340,10 +371,8 @@ static void report_points(const struct cluster *cluster)
         progress("to be deleted: %u scheduled restore point%s", scheduled,
                  scheduled == 1 ? "" : "s");
     }
-    if (past.count > 0) {
-        progress("to save a restore point before `recover`: %s backup %s FILE --at MOMENT",
-                 command_name(), cluster->shown);
-    }
+    progress("to save a restore point before `recover`: %s backup %s FILE --at MOMENT",
+             command_name(), cluster->shown);
 }
 
 /* --- Consent --- */
@@ -370,6 +399,9 @@ static void report(const struct cluster *cluster)
         } else if (survivors->reasons[node][0] != 0) {
             progress("node %u%s is lost: %s", node, host_of(cluster, node),
                      survivors->reasons[node]);
+        } else if (node != survivors->node && chosen != 0) {
+            progress("node %u%s loses its disk, with all changes that node %u lacks", node,
+                     host_of(cluster, node), chosen);
         } else if (node != survivors->node) {
             progress("node %u%s has its disk, but is behind node %u", node, host_of(cluster, node),
                      survivors->node);
@@ -386,8 +418,8 @@ static void report(const struct cluster *cluster)
                  ? "and connections end"
                  : "connections end, and all other nodes join with blank disks");
     if (absent) {
-        progress("if the lost nodes still run somewhere, there are two worlds at one address from "
-                 "then on: be sure that those hosts are off");
+        progress("if the lost nodes still run somewhere, there are two worlds until they hear this "
+                 "one and suspend theirs: be sure that those hosts are off");
     }
 }
 
@@ -428,7 +460,8 @@ static enum outcome accept_loss(const struct cluster *cluster, bool yes)
     progress("a restore point may be intact; to clone one instead, answer no: %s restore %s NEW "
              "--at MOMENT",
              command_name(), cluster->shown);
-    TRY(ask(cluster, " with zeros in place of these pages"));
+    TRY(ask(cluster, recovery.source.lost_count > 0 ? " with zeros in place of these pages"
+                                                    : " despite that loss"));
     return look_again(cluster);
 }
 
@@ -439,7 +472,8 @@ static enum outcome replace(const struct cluster *cluster, bool yes)
     enum outcome outcome = recover_make_next(cluster, &recovery);
     has_loss |= recovery.source.lost_count > 0 || recovery.survivors.checkpoint_only ||
                 recovery.survivors.lacks_entries;
-    if (outcome == OUTCOME_OK && recovery.source.lost_count > 0) {
+    has_loss |= recovery.has_lost_point;
+    if (outcome == OUTCOME_OK && (recovery.source.lost_count > 0 || recovery.has_lost_point)) {
         outcome = accept_loss(cluster, yes);
     }
     if (outcome == OUTCOME_OK && interrupted) {
@@ -486,6 +520,10 @@ static void report_next(const struct cluster *cluster)
 static enum outcome start(struct cluster *cluster, start_without_world *migrate)
 {
     enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS, migrate);
+    if (outcome == OUTCOME_FAILED && has_cold_reboot) { /* it has said how to finish that */
+        report_next(cluster);
+        return OUTCOME_DEGRADED;
+    }
     if (outcome != OUTCOME_OK && outcome != OUTCOME_DEGRADED) {
         return outcome;
     }
@@ -504,18 +542,21 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool force, bool 
     TRY(cluster_lock(cluster)); /* nobody starts them until we are through */
     progress("reading what is left");
     TRY(read_survivor(cluster));
+    TRY(check_lineage(cluster));
     TRY(check_roster(cluster));
-    if (is_recovered(cluster)) {
+    if (chosen == 0 && is_recovered(cluster)) {
         *begun = true;
         return OUTCOME_OK;
     }
-    TRY(check_lost(cluster));
+    TRY(chosen == 0 ? check_lost(cluster) : OUTCOME_OK);
     TRY(check_unfinished(cluster, force));
     report(cluster);
-    report_points(cluster);
+    const bool drops_points = !recovery.keeps_points && recovery.source.points.count > 0;
+    if (drops_points) {
+        report_points(cluster);
+    }
     if (!yes) {
-        TRY(ask(cluster,
-                recovery.source.points.count > 0 ? ", and delete all restore points" : ""));
+        TRY(ask(cluster, drops_points ? ", and delete all restore points" : ""));
     }
     TRY(look_again(cluster));
     TRY(replace(cluster, yes));
@@ -523,11 +564,12 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool force, bool 
     return OUTCOME_OK;
 }
 
-enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
+enum outcome recover_cluster(struct cluster *cluster, struct recover_options options,
                              start_without_world *migrate)
 {
     int lock = -1;
     bool begun = false;
+    chosen = options.from;
     TRY(inner_cluster_tidy(cluster, false));
     look(cluster);
     TRY(check_alone(cluster));
@@ -539,7 +581,8 @@ enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
     }
     TRY(swap_lock(cluster, &lock));
     deadline_catch_signals(&interrupted);
-    enum outcome outcome = recover(cluster, yes, force, &begun);
+    recovery.keeps_points = !options.drops_points;
+    enum outcome outcome = recover(cluster, options.yes, options.force, &begun);
     world_source_close(&recovery.source);
     cluster_unlock(cluster);
     close(lock);

@@ -13,8 +13,8 @@
  * - Reachable nodes get a blank disk, and join.
  * - Unreachable nodes lose their identity, and join once they are deployed again.
  *
- * So no old disk can vote: it has the wrong key, and its node must rejoin (NO-AMNESIA). The new disks
- * have no restore points, so it refuses while one holds data that the world lacks (unfinished.h).
+ * So no old disk can vote, as it has the wrong key (NO-AMNESIA). Old nodes that hear the new ones
+ * suspend their world (replicate/roster/lineage.h). Restore points are copied (recover_points.h).
  *
  * Recovery is atomic. Old disks stay unchanged until the new ones are complete and MIGRATION_SWITCH
  * (state/swap.h) is written. After a crash before that, `recover` starts over and `start` changes
@@ -27,10 +27,17 @@
 #include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/state/cluster.h"
 
-/* `yes`: do not ask. `force`: also during an unfinished operation. FAILED, reported: a majority may
- * still exist, no disk is left, or the user declined; what was running continues. Otherwise as
- * lifecycle_start, but OK also without the lost nodes, and DEGRADED if the world lacks data. */
-MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, bool yes, bool force,
+struct recover_options {
+    bool yes;          /* do not ask */
+    bool drops_points; /* copy no restore points */
+    bool force;        /* ... even if one has data that the world lacks (unfinished.h) */
+    unsigned from;     /* the source, even beside a majority; 0: the most up-to-date disk */
+};
+
+/* FAILED, reported: a majority may still exist, no disk is left, or the user declined; what was
+ * running continues. Otherwise as lifecycle_start, but OK also without the lost nodes, and DEGRADED
+ * if the world or a named or undo point lacks data. */
+MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, struct recover_options options,
                                         start_without_world *migrate);
 
 #endif

@@ -1,11 +1,13 @@
 #include "cluster-sim/command/backup/recover_next.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/backup/recover_points.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/disks/first_world.h"
 #include "cluster-sim/command/nodes/create.h"
@@ -13,6 +15,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
+#include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/swap.h"
 #include "crypto/identity.h"
 
@@ -104,6 +107,28 @@ static int renew_roster(struct cluster *next, const struct recovery *recovery,
     return outcome == OUTCOME_OK ? 0 : ECANCELED;
 }
 
+/* Without an administrator's key, a local cluster can still be recovered. */
+static void end_lineage(const struct cluster *cluster, struct recovery *recovery,
+                        const struct cluster_secrets *secrets)
+{
+    struct roster_head old = {.magic = 0};
+    struct identity admin;
+    struct seal_keys keys;
+    roster_initial(&old, &recovery->source.boot, NULL);
+    const int error = ssh_keys_read_owner(&admin);
+    if (error == 0) {
+        lineage_end(&recovery->notices, &old, &admin);
+    } else {
+        progress("warning: %s/" SSH_OWNER_FILE " cannot be read (%s), so old nodes that return "
+                 "are not suspended",
+                 cluster->shown, strerror(error));
+    }
+    identity_wipe(&admin);
+    seal_keys_derive(&keys, secrets->sealing_key, cluster->id);
+    lineage_tag(&recovery->notices, &keys);
+    seal_keys_wipe(&keys);
+}
+
 /* --- Files: all functions work in MIGRATION_NEXT --- */
 
 static int write_node(const struct cluster *cluster, const struct cluster_secrets *secrets,
@@ -122,6 +147,22 @@ static int write_node(const struct cluster *cluster, const struct cluster_secret
     node_path(path, node, "disk.img");
     return survives ? disk_write_first(cluster, secrets, node, path)
                     : disk_write_blank(cluster, path);
+}
+
+static int write_notices(const struct cluster *cluster, const struct recovery *recovery)
+{
+    const char *name = placement_of(cluster)->has_local_disks ? "disk.img" : "first-disk";
+    const struct lineage_record *record = &recovery->notices;
+    char path[NODE_PATH_BYTES];
+    const int disk = open(node_path(path, recovery->survivors.node, name), O_WRONLY | O_CLOEXEC);
+    if (disk < 0) {
+        return errno;
+    }
+    const bool is_written =
+        pwrite(disk, record, sizeof *record, LINEAGE_FIRST_DISK_OFFSET) >= 0 && fsync(disk) == 0;
+    const int error = is_written ? 0 : errno;
+    close(disk);
+    return error;
 }
 
 /* What hosts get: the world for the survivor, a blank disk for all others. */
@@ -145,6 +186,12 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
                 const struct cluster_secrets *secrets)
 {
     unsigned survivor = recovery->survivors.node;
+    const struct first_world_survivor first = {
+        .node = survivor,
+        .points = recovery->keeps_points ? &recovery->source.points : NULL,
+        .add_images = recover_copy_points,
+        .context = recovery,
+    };
     int error = cluster_write(cluster, "cluster");
     if (error == 0 && secrets->roster != NULL) {
         error = file_write(ROSTER_FILE, secrets->roster, sizeof *secrets->roster);
@@ -154,8 +201,9 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
     }
     if (error == 0) {
         error = world_source_copy(cluster, secrets, &recovery->source,
-                                  recovery->source.term + FIRST_WORLD_TERMS_BETWEEN, survivor);
+                                  recovery->source.term + FIRST_WORLD_TERMS_BETWEEN, &first);
     }
+    error = error != 0 ? error : write_notices(cluster, recovery);
     return error == 0 && placement_of(cluster)->has_agents ? write_bundles(cluster, survivor)
                                                            : error;
 }
@@ -164,7 +212,12 @@ enum outcome recover_make_next(const struct cluster *cluster, struct recovery *r
 {
     struct cluster_secrets secrets;
     struct cluster next = *cluster;
-    int error = generate_secrets(cluster, recovery, &secrets);
+    recovery->cluster = cluster;
+    recovery->directory = open(".", O_PATH | O_CLOEXEC);
+    int error = recovery->directory < 0 ? errno : generate_secrets(cluster, recovery, &secrets);
+    if (error == 0) {
+        end_lineage(cluster, recovery, &secrets);
+    }
     if (error == 0 && cluster->generation != 0) {
         error = renew_roster(&next, recovery, &secrets);
     }
@@ -175,6 +228,7 @@ enum outcome recover_make_next(const struct cluster *cluster, struct recovery *r
         error = fill(&next, recovery, &secrets);
         error = chdir(cluster->directory) == 0 ? error : errno;
     }
+    close(recovery->directory);
     explicit_bzero(&secrets, sizeof secrets);
     if (error == ECANCELED) {
         return OUTCOME_FAILED;

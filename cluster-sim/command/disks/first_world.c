@@ -51,10 +51,12 @@ static enum status import(const struct first_world *world, struct store_file *fi
 {
     struct store *store = store_file_store(file);
     struct checkpoint checkpoint = *store_checkpoint(store); /* of a cluster that begins */
+    const struct first_world_survivor *survivor = world->survivor;
+    const bool has_points = survivor != NULL && survivor->points != NULL;
     struct moment_list list;
     moment_list_clear(&list);
     retention_set(&list, retention_or(world->retention, RETENTION_DEFAULT));
-    store_tell_moments(store, &list);
+    store_tell_moments(store, has_points ? survivor->points : &list);
     enum status status = import_pages(world, file);
     if (status != STATUS_OK) {
         return status;
@@ -63,11 +65,14 @@ static enum status import(const struct first_world *world, struct store_file *fi
     checkpoint.epoch = world->record->epoch;
     checkpoint.digest = *world->digest;
     checkpoint.record = *world->record;
-    if (world->alone != 0) {
-        keep_only(&checkpoint, world->alone);
+    if (survivor != NULL) {
+        keep_only(&checkpoint, survivor->node);
     }
     while ((status = store_import_end(store, &checkpoint)) == STATUS_BUSY) {
         store_file_work(file);
+    }
+    if (status == STATUS_OK && has_points) {
+        return survivor->add_images(survivor->context, file);
     }
     return status == STATUS_INVALID ? STATUS_CORRUPT : status;
 }
@@ -224,8 +229,8 @@ enum status first_world_put(const struct cluster *cluster, const struct cluster_
     const struct steps *steps = &steps_by_placement[placement_of(cluster)->kind];
     struct writing writing = {.cluster = cluster,
                               .secrets = secrets,
-                              .node = world->alone != 0 ? world->alone : 1,
-                              .alone = world->alone != 0};
+                              .node = world->survivor != NULL ? world->survivor->node : 1,
+                              .alone = world->survivor != NULL};
     struct boot_config boot;
     *error =
         disk_read_boot_configuration(node_path(writing.path, writing.node, "boot.conf"), &boot);

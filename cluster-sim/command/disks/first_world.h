@@ -19,6 +19,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk_format.h"
 #include "replicate/agent/bundle_format.h"
+#include "replicate/world/restore_point_list.h"
 
 #define FIRST_WORLD_FILE "first-world"
 
@@ -26,14 +27,24 @@
  * with an old disk can have got that far, as each term takes an election. */
 enum { FIRST_WORLD_TERMS_BETWEEN = 1000 };
 
+struct store_file;
+
+/* What `recover` adds. */
+struct first_world_survivor {
+    unsigned node;                    /* the only initial member, which the others join */
+    const struct moment_list *points; /* NULL: none are kept */
+    /* Adds their images, once the world is written. Fails as `next` does. */
+    enum status (*add_images)(void *context, struct store_file *file);
+    void *context;
+};
+
 struct first_world {
     const struct world_record *record; /* both are read after the last page */
     const uint64_t *digest;
     uint32_t page_count; /* for progress */
     uint64_t term;       /* initial Raft term: 1, or above all on the old disks */
-    /* The only initial member, which the others join; 0: all nodes start with the world. */
-    unsigned alone;
-    struct retention retention; /* valid, or zeros */
+    const struct first_world_survivor *survivor; /* NULL: all nodes start with the world */
+    struct retention retention;                  /* valid, or zeros */
     /* The next page, in ascending order. EMPTY: there are no more. */
     enum status (*next)(void *context, uint32_t *page, uint8_t content[DISK_BLOCK_BYTES]);
     void *context;

@@ -33,7 +33,7 @@ static int take_world(void *context, const struct cluster *cluster,
                       const struct cluster_secrets *secrets)
 {
     struct original *original = context;
-    return world_source_copy(cluster, secrets, &original->source, 1, 0);
+    return world_source_copy(cluster, secrets, &original->source, 1, NULL);
 }
 
 static enum outcome read_keys(const struct cluster *cluster, struct original *original)

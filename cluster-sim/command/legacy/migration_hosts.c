@@ -51,7 +51,7 @@ static int put_world(void *context, const struct cluster *cluster,
                      const struct cluster_secrets *secrets)
 {
     struct moving *moving = context;
-    return world_source_copy(cluster, secrets, &moving->source, moving->term, 0);
+    return world_source_copy(cluster, secrets, &moving->source, moving->term, NULL);
 }
 
 /* --- From the hosts --- */

@@ -606,14 +606,15 @@ static enum status next_page(void *context, uint32_t *page, uint8_t content[DISK
 }
 
 int world_source_copy(const struct cluster *cluster, const struct cluster_secrets *secrets,
-                      struct world_source *source, uint64_t term, unsigned alone)
+                      struct world_source *source, uint64_t term,
+                      const struct first_world_survivor *survivor)
 {
     const struct first_world world = {
         .record = &source->record,
         .digest = &source->digest,
         .page_count = source->pages.sums.pages,
         .term = term,
-        .alone = alone,
+        .survivor = survivor,
         .retention = source->retention,
         .next = next_page,
         .context = source,

@@ -111,12 +111,13 @@ MUST_CHECK enum status world_source_verify(struct world_source *source);
 void world_source_print_loss(const struct world_source *source);
 
 struct cluster_secrets;
+struct first_world_survivor;
 
 /* As first_world_write, with the whole world of `source`. struct first_world explains `term` and
- * `alone`. ECANCELED: interrupted, or the source cannot be read; reported. */
+ * `survivor`. ECANCELED: interrupted, or the source cannot be read; reported. */
 MUST_CHECK int world_source_copy(const struct cluster *cluster,
                                  const struct cluster_secrets *secrets, struct world_source *source,
-                                 uint64_t term, unsigned alone);
+                                 uint64_t term, const struct first_world_survivor *survivor);
 
 void world_source_close(struct world_source *source);
 

@@ -37,11 +37,31 @@ static bool find_boot(const struct cluster *cluster, node_set nodes, char path[N
     return false;
 }
 
+/* The most of `nodes` that have one first key. A node's directory that was put back from before a
+ * `recover` has another. */
+static node_set with_usual_key(node_set nodes)
+{
+    char digests[COMMAND_NODES_MAX + 1][DISK_KEY_DIGEST_DIGITS + 1] = {""};
+    node_set read = 0, most = 0;
+    FOR_EACH_NODE (node, nodes) {
+        read |= disk_read_key_digest(node, digests[node]) == 0 ? node_set_of(node) : 0;
+    }
+    FOR_EACH_NODE (node, read) {
+        node_set same = 0;
+        FOR_EACH_NODE (other, read) {
+            same |= strcmp(digests[node], digests[other]) == 0 ? node_set_of(other) : 0;
+        }
+        most = node_set_count(same) > node_set_count(most) ? same : most;
+    }
+    return most;
+}
+
 /* That of a removed node is the last resort, as later settings have not reached it. */
 static bool find_any_boot(const struct cluster *cluster, node_set preferred,
                           char path[NODE_PATH_BYTES])
 {
-    return find_boot(cluster, preferred, path) ||
+    return find_boot(cluster, with_usual_key(preferred), path) ||
+           find_boot(cluster, preferred, path) ||
            find_boot(cluster, node_set_up_to(COMMAND_NODES_MAX), path);
 }
 

@@ -244,13 +244,17 @@ class Interrupted(VaultCase):
         for node in {1, 2, 3} - {survivor}:
             cluster.lose_disk(node)
         cluster.start_node(survivor)
-        self.assertExit(cluster.try_command("recover", "--yes"), FAILED,
+        drop = "recover", "--drop-restore-points"
+        self.assertExit(cluster.try_command(*drop, "--yes"), FAILED,
                         "cold reboot is unfinished", f"--at {point}")
-        self.add(cluster, "--at", point)
-        self.assertEqual(self.restored("vault").command("shell", "--", "cat", "/ledger"),
-                         "precious\n")
-        self.assertExit(cluster.try_command("recover", "--yes", "--force"), DEGRADED,
+        self.assertExit(cluster.try_command(*drop, "--force"), FAILED,
+                        f"lacks data of restore point {point}", "pass --yes")
+        self.assertExit(cluster.try_command("recover", "--yes"), DEGRADED,
                         f"lacks data of restore point {point}")
+        wait_until(lambda: all(node["state"] == "up" for node in cluster.status()["nodes"]),
+                   "all nodes vote")
+        self.assertExit(reboot(cluster), OK)
+        self.assertEqual(cluster.command("shell", "--", "cat", "/ledger"), "precious\n")
 
     def test_no_acknowledged_write_is_lost_through_interruptions(self):
         cluster, acknowledged = self.cluster(nodes=3, system="small"), []

@@ -1,9 +1,12 @@
 """`eidolon recover`: most disks of a cluster are lost for good, and the world goes on from what is
 left. test_recover_hosts.py has the same on hosts of their own."""
 
+import json
 import os
+import shutil
 import struct
 
+import large_files
 import programs
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from processes import Process, wait_for
@@ -47,7 +50,7 @@ class Recover(TestCase):
     def test_world_goes_on_from_the_one_disk_that_is_left(self):
         keys, address = self.keys(), self.lost.attach_address()
         self.recover(FAILED, "needs no recovery", "leads a majority")
-        self.lost.command("history", "keep", "precious")
+        large_files.keep(self.lost, "precious")
         self.write_through(3, "root.later = 1")
         self.lose(1)
         self.recover(FAILED, "nodes 2, 3", "start")
@@ -63,8 +66,9 @@ class Recover(TestCase):
         self.assertIn(f"recover {self.lost.directory}", status.stdout)
         self.assertNotIn("by itself", status.stdout)
 
-        self.recover(FAILED, "node 2 is lost", "ago", "(precious)", "--at", "--yes",
-                     options=())  # nobody answers
+        self.recover(FAILED, "node 2 is lost", "ago", "--yes", options=())  # nobody answers
+        self.recover(FAILED, "to be deleted", "(precious)", "--at",
+                     options=("--drop-restore-points",))
         self.assertNotIn(None, [node["pid"] for node in self.lost.status()["nodes"]])
 
         self.recover(OK, "node 3 is the source")
@@ -79,12 +83,68 @@ class Recover(TestCase):
             self.lost.start_node(host)
             self.lost.wait_ok()
 
+    def test_named_source_wins_against_a_working_majority(self):
+        self.write_through(3, "root.side = 'chosen'")
+        self.lost.kill(3)
+        self.lost.execute("root.side = 'other'")
+        self.recover(FAILED, "node 1 loses its disk", "--yes", options=("--from", 3))
+        self.assertEqual(self.lost.execute("print(root.side)").strip(), "other")
+        self.recover(OK, "node 3 is the source", options=("--from", 3, "--yes"))
+        self.assertEqual(self.lost.execute("print(root.side)").strip(), "chosen")
+        self.lost.wait_ok()
+
+    def points(self):
+        history = json.loads(self.lost.command("history", "-o", "json"))
+        return {point["name"]: point for point in history["moments"] if point["name"]}
+
+    def test_restore_points_stay_and_share_their_pages(self):
+        for name in "first", "second":
+            self.lost.execute(f"root.name = {name!r}")
+            large_files.keep(self.lost, name)
+        self.lost.execute("del root.name")
+        self.lose(1, 2)
+        self.recover(OK, "restore points on the new disk")
+        disk = os.stat(os.path.join(self.lost.directory, "node3", "disk.img"))
+        self.lost.wait_ok()
+        used = self.lost.status()["worlds"][0]["memory_used"]
+        self.assertLess(disk.st_blocks * 512, 2 * used)
+        wait_until(lambda: [point["disks"] for point in self.points().values()] == [3, 3],
+                   "the other nodes have them too", CATCH_UP_S)
+        self.lost.command("scrub")
+        for name in "first", "second":
+            self.lost.command("rewind", name, "--yes")
+            self.assertEqual(self.lost.execute("print(root.name)").strip(), name)
+
+        self.lose(1, 2)
+        self.recover(OK, options=("--yes", "--drop-restore-points"))
+        self.assertEqual(self.points(), {})
+
+    def test_nodes_from_before_two_recoveries_are_suspended(self):
+        self.lost.stop()
+        directory, saved = self.lost.directory, self.folder()
+        for name in "boot.conf", "disk.img":
+            shutil.copy(f"{directory}/node1/{name}", saved)
+        for lost in (2, 3), (1, 3):  # the second survivor has only heard of the first recovery
+            self.lose(*lost)
+            self.recover(OK)
+            self.lost.wait_ok()
+        self.lost.kill(1)
+        shutil.copytree(saved, f"{directory}/node1", dirs_exist_ok=True)
+        self.lost.try_command("node", "start", 1)
+        wait_until(lambda: "node 1: it is suspended" in self.lost.try_command("status").stdout,
+                   "status names it")
+        self.assertIn(f"node replace {directory} 1", self.lost.try_command("status").stdout)
+        self.lost.command("node", "replace", 1)
+        self.lost.wait_ok()
+        self.assert_world_goes_on()
+
     def kill_when(self, condition, what):
         """Kill the command as soon as `condition` is true."""
         with Process([EIDOLON, "recover", self.lost.directory, "--yes"]) as command:
             wait_for(command, condition, what, pause_s=0)
 
     def test_killed_amid_it_the_command_is_said_again_and_nothing_is_lost(self):
+        large_files.keep(self.lost, "precious")
         self.lose(1, 3)
         disk = os.path.join(self.lost.directory, "node2", "disk.img")
         former = os.stat(disk).st_ino
@@ -98,6 +158,7 @@ class Recover(TestCase):
             self.assertExit(result, FAILED, "needs no recovery")
         self.assert_world_goes_on()
         self.assertEqual([n for n in os.listdir(self.lost.directory) if "renewal-" in n], [])
+        self.assertGreater(self.points()["precious"]["disks"], 0)
         self.lost.wait_ok()
 
     def give_newer_disk(self, node):

@@ -2,6 +2,7 @@
 
 import errno
 import json
+import json
 import os
 import struct
 import subprocess
@@ -132,8 +133,14 @@ class Rescue(TestCase):
         clone.start_node(2)
         self.assertExit(self.backup(), DEGRADED, "may lack the latest changes", "/cold")
         self.assertExit(clone.try_command("recover", stdin="y\nn\n"), FAILED, "/cold", "as it was")
-        self.assertExit(clone.try_command("recover", "--yes"), DEGRADED, "damaged file: /cold\n")
+        self.assertExit(clone.try_command("recover", "--yes"), DEGRADED, "damaged file: /cold\n",
+                        "kept, but with lost pages")
         self.assertEqual(clone.command("shell", "--", "cat", "/other"), "wanted\n")
+        clone.command("get", "/other", f"{self.place}/other", "--at", "damaged")
+        self.assertExit(clone.try_command("get", "/cold", f"{self.place}/rest", "--at", "damaged"),
+                        DEGRADED, "/cold")
+        for point in json.loads(clone.command("history", "-o", "json"))["moments"]:
+            clone.command("history", "drop", point["number"])
         clone.wait_ok()
         self.assertExit(self.backup(), OK)
 
