@@ -176,6 +176,10 @@
  *                 this node's Raft configuration. generation: of that node's roster; -: it is not
  *                 linked. ready: only the leader knows it of others. waiting (after 0.14.1): it has
  *                 all data, but the sole voter waits for another newcomer before it gives votes
+ *   lineage suspended 0|1 hears_suspended N
+ *                 (only after a `recover`) suspended: it has ended this node's lineage; the disk's
+ *                 state is then `foreign`. N: a bit for each node number that says so of itself in
+ *                 broadcasts, which anybody can forge
  *   world NAME state none|standby|filling|running|moving|waiting-commit|stopped host 0|1 epoch N committed N digest HEX resumed N reason TEXT
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
  *   memory used N of N          bytes of the world's memory                                     (this one and the next: not said by older releases)
