@@ -263,13 +263,8 @@ static bool lacks_link(const struct node *node)
 /* A sole voter misses nobody, but it may be an old copy of a cluster that has grown since. */
 static bool should_announce(const struct node *node)
 {
-<<<<<<< Updated upstream
     return !node->restarting && !node->roster.is_removed && !node_is_suspended(node) &&
-           lacks_link(node);
-=======
-    return !node->restarting && !node->roster.is_removed &&
            (lacks_link(node) || node_is_sole_voter(node));
->>>>>>> Stashed changes
 }
 
 void node_roster_tick(struct node *node)
