@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "include/abi_admins.h"
 #include "include/abi_paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
@@ -745,15 +746,21 @@ static void wake_for_pages(void)
     threads_wake_all(&arrivals);
 }
 
+static uint32_t key_changes(void)
+{
+    return ((const volatile struct abi_admins *)ABI_ADMINS_ADDRESS)->changes;
+}
+
 /* Wait in the kernel until there is something to do; `crowded`: that includes room in the transmit ring. Everything is held in registers: a
  * wake that brings nothing leaves no trace in memory. */
 static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint64_t resumed, uint64_t off_ns,
-                                                     uint64_t commit_epoch, bool crowded)
+                                                     uint32_t changes, uint64_t commit_epoch, bool crowded)
 {
     do {
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
              && abi_info()->off_ns == off_ns && !abi_outage_is_pending() && !STATE(is_lending)
+             && key_changes() == changes /* the connections of a revoked key must end */
              && (!arrivals.is_awaited || abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0) == arrivals.count)
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));
@@ -812,6 +819,7 @@ _Noreturn void threads_run(void)
         }
         bool crowded = abi_transmit_room() < ABI_FRAME_SLOTS_LOW;
         uint64_t off_ns = abi_info()->off_ns;
+        uint32_t changes = key_changes();
         uint64_t poll_due_ns = hooks->poll(now_ns);
         crowded = crowded || abi_transmit_room() < ABI_FRAME_SLOTS_LOW; /* the poll itself may have filled the ring */
         wake_committed();
@@ -826,7 +834,7 @@ _Noreturn void threads_run(void)
             now_ns = run(thread);
             charge(thread, now_ns - began_ns);
         } else {
-            wait_in_kernel(due_ns, resumed_seen, off_ns, threads_commit_epoch, crowded);
+            wait_in_kernel(due_ns, resumed_seen, off_ns, changes, threads_commit_epoch, crowded);
             now_ns = abi_clock();
             credited_us += bounded_us(now_ns - began_ns);
         }
