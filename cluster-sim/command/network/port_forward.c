@@ -83,7 +83,7 @@ static void find_address(unsigned target, uint8_t address[4])
 
 static const char *const refusals[] = {
     [ADMISSION_OTHER_USER] = "only the owner of this cluster and root may use its terminal",
-    [ADMISSION_WORLD] = "programs of a world may not use a cluster's terminal",
+    [ADMISSION_WORLD] = "programs of a world may not use a cluster's terminal or desktop",
     [ADMISSION_HIDDEN] =
         "your user runs a cluster whose gateway cannot be distinguished from you; connect as "
         "the owner of this cluster",
@@ -91,11 +91,19 @@ static const char *const refusals[] = {
                           "inet_diag and tcp_diag) nor /proc can be read",
 };
 
-/* May `client` use the terminal? If not, it is sent the reason, and its input is never read. */
-static bool may_enter(struct way_in *way_in, int client)
+/* May `client` use this forward? If not, it is sent the reason, and its input is never read. */
+static bool may_enter(struct way_in *way_in, const struct forward_rule *rule, int client)
 {
+    const bool is_desktop =
+        forward_rule_matches(rule, &(struct forward_rule){.port = COMMAND_WORLD_DESKTOP_PORT});
+    if (!is_desktop && !forward_rule_is_terminal(rule) && !forward_rule_is_screen(rule)) {
+        return true;
+    }
     uid_t user = 0;
     enum admission admission = admission_judge(client, way_in->owner, &user);
+    if (is_desktop && admission == ADMISSION_OTHER_USER) {
+        return true; /* anybody may be given a link */
+    }
     if (admission == ADMISSION_GRANTED || admission == ADMISSION_GONE) {
         return admission == ADMISSION_GRANTED;
     }
@@ -106,7 +114,8 @@ static bool may_enter(struct way_in *way_in, int client)
         if (admission == ADMISSION_OTHER_USER) {
             fprintf(stderr, "port forward: user %u was refused at the terminal\n", (unsigned)user);
         } else {
-            fprintf(stderr, "port forward: refused at the terminal: %s\n", refusals[admission]);
+            fprintf(stderr, "port forward: refused at the %s: %s\n",
+                    is_desktop ? "desktop" : "terminal", refusals[admission]);
         }
     }
     char sentence[256];
@@ -176,8 +185,7 @@ static bool take_client(struct way_in *way_in, const struct forward *forward)
         }
         return errno == ECONNABORTED;
     }
-    if ((forward_rule_is_terminal(rule) || forward_rule_is_screen(rule)) &&
-        !may_enter(way_in, client)) {
+    if (!may_enter(way_in, rule, client)) {
         close(client);
         return true;
     }

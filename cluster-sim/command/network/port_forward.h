@@ -3,8 +3,9 @@
  * A connection opens when the target answers, and is dropped if its client has closed by then. The
  * world's terminal has no login, so every forward to it, or to a screen, admits only root and the
  * owner of the cluster's directory, and never a world (admission.h); others get an error message.
- * The limits are COMMAND_FORWARDS_MAX and COMMAND_CONNECTIONS_MAX; further clients wait in the
- * listen backlog. A cluster on hosts is reached through a tunnel (tunnel.h). */
+ * The desktop asks for a key, so its forward admits all users, but no world either. The limits are
+ * COMMAND_FORWARDS_MAX and COMMAND_CONNECTIONS_MAX; further clients wait in the listen backlog. A
+ * cluster on hosts is reached through a tunnel (tunnel.h). */
 #ifndef EIDOLON_COMMAND_NETWORK_PORT_FORWARD_H
 #define EIDOLON_COMMAND_NETWORK_PORT_FORWARD_H
 

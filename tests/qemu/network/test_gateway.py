@@ -18,7 +18,7 @@ from test_lab import alive, kill_switch, switch_pid
 from test_port_forward import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
 from wire import Tap
 
-NO_WORLDS = b"eidolon: programs of a world may not use a cluster's terminal\r\n"
+NO_WORLDS = b"eidolon: programs of a world may not use a cluster's terminal or desktop\r\n"
 PROMPT = b"fake world\r\n>>> "
 RESET = "reset"
 
@@ -83,6 +83,11 @@ class Gateway(GatewayCase):
                 self.assertEqual(self.first_words(cluster, terminal_of(target), address), NO_WORLDS)
             self.assert_owner_enters(target)
         self.assert_other_ports_are_open(cluster, other)
+
+    def test_a_world_is_refused_at_its_own_desktop_and_at_another_clusters(self):
+        cluster, other = self.fake_cluster(nodes=1), self.fake_cluster(nodes=1)
+        for target in cluster, other:
+            self.assertEqual(self.first_words(cluster, port_of(target.forward(7080))), NO_WORLDS)
 
     def test_the_background_process_names_its_release(self):
         cluster = self.fake_cluster(nodes=1)

@@ -124,9 +124,15 @@ class WhoMayEnter(fakes.FakeTestCase):
             self.assertEqual(syn.source_port, client.getsockname()[1], "who is still there")
 
     def test_a_programs_port_is_open_to_all(self):
+        self.assert_open_to_all(8000)
+
+    def test_the_desktops_port_is_open_to_all(self):
+        self.assert_open_to_all(7080)
+
+    def assert_open_to_all(self, port):
         cluster = self.fake_cluster(nodes=1)
-        far = Far(self.card(cluster, 1), 8000)
-        address = cluster.forward(8000)
+        far = Far(self.card(cluster, 1), port)
+        address = cluster.forward(port)
         with enter_as(NOBODY, address, "hello") as client:
             far.accept()
             self.assertEqual(far.read(5), b"hello")
