@@ -13,7 +13,7 @@
 #define SCREEN_HOST "screen"
 #define SCREEN_PORT 5900
 
-/* Such a name needs no quoting in a path, a unit's name, a URL or a cookie. */
+/* Such a name needs no quoting in a path, a unit's name, a URL or JSON. */
 static inline bool screen_user_is_valid(const char *name, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at++) {

@@ -139,7 +139,7 @@
 #define WEB_IDLE_MS 60000             /* without a request for so long, a connection is closed */
 #define WEB_LINKS_MAX 8               /* given and not used yet */
 #define WEB_LINK_S 600ull             /* until a link is too old */
-#define WEB_COOKIES_MAX 32            /* browsers that may come back */
+#define WEB_KNOWN_MAX 32              /* browsers that may come back */
 #define WEB_BROWSERS_MAX 16           /* open at once: each has memory for a message */
 #define WEB_MESSAGE_BYTES_MAX 32768u  /* either way: half of what a connection takes at once */
 #define WEB_KEYS_BYTES 4096u          /* of a terminal, typed or pasted ahead of its session */

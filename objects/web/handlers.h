@@ -12,6 +12,8 @@ enum {
     WEB_CLOSED_NO_SCREEN = 4404
 };
 
+#define WEB_STRANGER_ADVICE "ask for a new link: eidolon desktop DIR"
+
 extern const struct socket_handler handler_terminal, handler_browser;
 extern const struct socket_handler handler_screen; /* objects/world/screen provides it */
 

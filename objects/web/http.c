@@ -48,32 +48,19 @@ static bool list_has(struct http_text list, const char *word)
     return false;
 }
 
-/* What stands behind NAME= among items that are parted by `parting`. */
-static struct http_text find_value(struct http_text items, char parting, const char *name)
+struct http_text http_parameter(struct http_text query, const char *name)
 {
     size_t name_bytes = strlen(name);
-    const char *at = items.at, *end = at + items.bytes;
+    const char *at = query.at, *end = at + query.bytes;
     while (at < end) {
-        const char *next = memchr(at, parting, (size_t)(end - at));
+        const char *next = memchr(at, '&', (size_t)(end - at));
         next = next == NULL ? end : next;
-        while (at < next && *at == ' ')
-            at++;
         if ((size_t)(next - at) > name_bytes && at[name_bytes] == '=' &&
             memcmp(at, name, name_bytes) == 0)
             return (struct http_text){at + name_bytes + 1, (size_t)(next - at) - name_bytes - 1};
         at = next + 1;
     }
     return (struct http_text){"", 0};
-}
-
-struct http_text http_cookie(struct http_text cookies, const char *name)
-{
-    return find_value(cookies, ';', name);
-}
-
-struct http_text http_parameter(struct http_text query, const char *name)
-{
-    return find_value(query, '&', name);
 }
 
 /* What decides over a WebSocket (RFC 6455, 4.2.1), besides its key. */
@@ -98,8 +85,6 @@ static bool take_field(struct http_request *request, struct upgrade *upgrade, st
         return take_once(&request->host, value);
     if (is_name(name, "origin"))
         return take_once(&request->origin, value);
-    if (is_name(name, "cookie"))
-        return take_once(&request->cookies, value);
     if (is_name(name, "sec-websocket-key"))
         return take_once(&upgrade->key, value);
     if (is_name(name, "sec-websocket-version"))
@@ -153,7 +138,6 @@ enum http_result http_read(const char *text, size_t bytes, struct http_request *
                                      .query = nothing,
                                      .host = nothing,
                                      .origin = nothing,
-                                     .cookies = nothing,
                                      .known_tag = nothing,
                                      .socket_key = nothing};
     take_target(request, target);

@@ -18,7 +18,7 @@ enum http_method { HTTP_GET, HTTP_HEAD, HTTP_OTHER };
 struct http_request {
     enum http_method method;
     struct http_text path, query; /* before and after `?` */
-    struct http_text host, origin, cookies, known_tag;
+    struct http_text host, origin, known_tag;
     struct http_text socket_key; /* Sec-WebSocket-Key; empty unless the upgrade is valid */
     bool has_body;
     bool closes; /* Connection: close */
@@ -32,9 +32,8 @@ enum http_result http_read(const char *text, size_t bytes, struct http_request *
 
 bool http_text_is(struct http_text text, const char *word);
 
-/* Return the value of a cookie or a query parameter; empty if absent. Values are not unescaped, as
- * ours need no escapes. */
-struct http_text http_cookie(struct http_text cookies, const char *name);
+/* Return the value of a query parameter; empty if absent. Values are not unescaped, as ours need no
+ * escapes. */
 struct http_text http_parameter(struct http_text query, const char *name);
 
 #endif

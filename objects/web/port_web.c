@@ -68,20 +68,20 @@ static bool names_screen(const struct http_request *request, char user[SCREEN_US
     return true;
 }
 
-static void give_cookie(struct connection *connection, const struct http_request *request,
-                        struct http_text link)
+static void give_key(struct connection *connection, const struct http_request *request)
 {
-    char cookie[ACCESS_COOKIE_BYTES], user[SCREEN_USER_BYTES_MAX + 1] = "";
-    const char *page = names_screen(request, user) ? "/screen?user=" : "/";
-    if (access_take_link(link, cookie))
-        answer(connection,
-               "HTTP/1.1 303 See Other\r\n%sLocation: %s%s\r\nContent-Length: 0\r\n"
-               "Set-Cookie: %s; HttpOnly; SameSite=Strict; Path=/\r\n\r\n",
-               rules, page, user, cookie);
-    else /* the page says what to do, or the browser is known already */
-        answer(connection,
-               "HTTP/1.1 303 See Other\r\n%sLocation: %s%s\r\nContent-Length: 0\r\n\r\n", rules,
-               page, user);
+    char key[ACCESS_KEY_BYTES + 1];
+    char text[sizeof "{\"key\":\"\",\"user\":\"\"}" + ACCESS_KEY_BYTES + SCREEN_USER_BYTES_MAX];
+    const char *scope = access_take_link(http_parameter(request->query, "link"), key);
+    if (scope == NULL) {
+        refuse(connection, "403 Forbidden", "This link is used or expired; " WEB_STRANGER_ADVICE);
+        return;
+    }
+    int bytes = snprintf(text, sizeof text, "{\"key\":\"%s\",\"user\":\"%s\"}", key, scope);
+    answer(connection,
+           "HTTP/1.1 200 OK\r\n%sCache-Control: no-store\r\nContent-Type: application/json\r\n"
+           "Content-Length: %d\r\n\r\n%s",
+           rules, bytes, text);
 }
 
 static void serve_asset(struct connection *connection, const struct http_request *request)
@@ -106,11 +106,11 @@ static void serve_asset(struct connection *connection, const struct http_request
 
 /* --- Requests --------------------------------------------------------------------------------- */
 
-/* A browser without a good cookie hears why, which an answer without a WebSocket could not say. */
+/* A browser without a valid key hears why, which an answer without a WebSocket could not say. */
 static void begin_stranger(struct socket *socket, struct http_text query)
 {
     (void)query;
-    socket_close(socket, WEB_CLOSED_STRANGER, "ask for a new link: eidolon desktop DIR");
+    socket_close(socket, WEB_CLOSED_STRANGER, WEB_STRANGER_ADVICE);
 }
 
 static void forget_stranger(struct socket *socket)
@@ -125,8 +125,9 @@ static const struct socket_handler handler_stranger = {.begin = begin_stranger,
 static bool is_admitted(const struct http_request *request)
 {
     char user[SCREEN_USER_BYTES_MAX + 1];
-    return access_is_known(request, ACCESS_DESKTOP) ||
-           (names_screen(request, user) && access_is_known(request, user));
+    return access_is_known(http_parameter(request->query, "key"), ACCESS_DESKTOP) ||
+           (names_screen(request, user) &&
+            access_is_known(http_parameter(request->query, "screen_key"), user));
 }
 
 static void begin_socket(struct connection *connection, const struct http_request *request)
@@ -152,7 +153,6 @@ static void begin_socket(struct connection *connection, const struct http_reques
 
 static void serve(struct connection *connection, const struct http_request *request)
 {
-    struct http_text link = http_parameter(request->query, "link");
     if (!access_is_local(request)) {
         refuse(connection, "403 Forbidden",
                "The desktop is for its own page, at 127.0.0.1 or localhost: eidolon desktop DIR");
@@ -160,8 +160,8 @@ static void serve(struct connection *connection, const struct http_request *requ
         refuse(connection, "405 Method Not Allowed", "Only GET is known here.");
     } else if (request->socket_key.bytes > 0) {
         begin_socket(connection, request);
-    } else if (link.bytes > 0) {
-        give_cookie(connection, request, link);
+    } else if (request->method == HTTP_GET && http_text_is(request->path, "/key")) {
+        give_key(connection, request);
     } else {
         serve_asset(connection, request);
     }

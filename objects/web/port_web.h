@@ -1,9 +1,9 @@
 /* The desktop's HTTP server, on WEB_PORT.
  *
- *   /?link=KEY          exchanges a link for a cookie (access.h) and redirects to /
+ *   /key?link=LINK      exchanges a link for a key (access.h)
  *   /ws                 the desktop's WebSocket (browsers.h)
  *   /terminal?...       a terminal's WebSocket (handler_terminal.c)
- *   /screen?user=NAME   a screen's page and its WebSocket; also accepts `link`
+ *   /screen?user=NAME   a screen's page and its WebSocket
  *   anything else       a static file (provided.h)
  *
  * Connections count towards the limit of objects/session/port.h. One without a request is closed

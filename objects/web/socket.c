@@ -71,6 +71,12 @@ void socket_close(struct socket *socket, unsigned code, const char *sentence)
     connection_close(socket->connection);
 }
 
+void sockets_close_all(unsigned code, const char *sentence)
+{
+    for (struct socket *socket = web->sockets; socket != NULL; socket = socket->next)
+        socket_close(socket, code, sentence);
+}
+
 /* --- Receiving -------------------------------------------------------------------------------- */
 
 static void take_piece(struct socket *socket, const struct websocket_piece *piece)

@@ -44,6 +44,8 @@ void socket_flush(struct socket *socket);
 void socket_resume(struct socket *socket);
 /* Close with a status code that the page knows, and a reason of at most 100 bytes for its log. */
 void socket_close(struct socket *socket, unsigned code, const char *sentence);
+/* Close every WebSocket likewise. */
+void sockets_close_all(unsigned code, const char *sentence);
 
 /* --- For the port ----------------------------------------------------------------------------- */
 

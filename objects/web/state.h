@@ -17,7 +17,7 @@ struct web_link {
     uint64_t until_ns; /* 0: free */
 };
 
-struct web_cookie {
+struct web_key {
     char key[ACCESS_KEY_BYTES];
     uint64_t used_ns; /* 0: free */
 };
@@ -45,8 +45,8 @@ struct web {
 
     /* access.c; a full table evicts its oldest entry */
     struct web_link links[WEB_LINKS_MAX];
-    struct web_cookie cookies[WEB_COOKIES_MAX];
-    char cookie_name[ACCESS_NAME_BYTES];
+    struct web_key keys[WEB_KNOWN_MAX];
+    char unused[16]; /* not zero in every world */
 
     uint64_t reserved[16];
 };

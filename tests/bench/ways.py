@@ -3,7 +3,6 @@
 import subprocess
 import tempfile
 import time
-from urllib.parse import urlsplit
 
 import browser_clients
 import ssh_clients
@@ -50,9 +49,7 @@ class Web:
     """A terminal on the desktop, as its page has it."""
 
     def __init__(self, cluster, session="web"):
-        link = urlsplit(cluster.command("desktop").strip())
-        browser = browser_clients.Browser(link.port)
-        browser.get(f"/?{link.query}")
+        browser = browser_clients.admitted(cluster.command("desktop"))
         self.socket = browser.open(f"/terminal?session={session}&columns=80&rows=24")
         self.socket.expect(b">>> ")
         self.close = self.socket.close

@@ -26,7 +26,6 @@ static size_t read_head(const uint8_t *text, size_t bytes)
     check_inside(request.path, text, head_bytes);
     check_inside(request.query, text, head_bytes);
     check_inside(http_parameter(request.query, "a"), text, head_bytes);
-    check_inside(http_cookie(request.cookies, "a"), text, head_bytes);
     char accept[WEBSOCKET_ACCEPT_BYTES];
     (void)websocket_accept(request.socket_key, accept);
     return head_bytes;

@@ -59,7 +59,7 @@ class Client:
 
     def __init__(self, world, link):
         self.browser = Browser(world.forwards[DESKTOP_PORT])
-        self.browser.get(f"/?link={link}")
+        self.browser.redeem(link)
         self.socket = self.browser.open("/ws")
         self.things, self.revs = {}, {}
 

@@ -1,24 +1,27 @@
 """A browser as far as the world's port for them sees one, for the tests of world/ and qemu/."""
 
 import base64
+import json
 import os
 import socket
 import struct
+from urllib.parse import parse_qsl, urlencode, urlsplit
 
 DEADLINE_S = float(os.environ.get("WORLD_TEST_DEADLINE_S", "300"))
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 
 
 class Browser:
-    """Requests to http://127.0.0.1:PORT, with the cookie that it was given."""
+    """Requests to http://127.0.0.1:PORT, as the page makes them, with the keys that it has."""
 
     def __init__(self, port):
-        self.port, self.cookie = port, None
+        self.port = port
+        self.keys = {}  # by a screen's user; the desktop's is that of ""
         self.host = f"127.0.0.1:{port}"
 
     def begin(self, path, **fields):
         """A connection on which a request was sent. A field that is None is left out."""
-        fields = {"Host": self.host, "Cookie": self.cookie, **fields}
+        fields = {"Host": self.host, **fields}
         lines = [f"{name.replace('_', '-')}: {text}" for name, text in fields.items() if text]
         connection = socket.create_connection(("127.0.0.1", self.port), DEADLINE_S)
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as browsers do
@@ -31,12 +34,22 @@ class Browser:
             status, answer = read_head(stream)
             size = 0 if status == 304 else int(answer.get("content-length", 0))
             content = stream.read(size)
-        if "set-cookie" in answer:
-            self.cookie = answer["set-cookie"].split(";")[0]
         return status, answer, content
+
+    def redeem(self, link):
+        """Exchanges a link for a key. Returns whether that worked."""
+        status, _, content = self.get(f"/key?link={link}")
+        if status == 200:
+            given = json.loads(content)
+            self.keys[given["user"]] = given["key"]
+        return status == 200
 
     def open(self, path, **fields):
         """A WebSocket."""
+        user = dict(parse_qsl(urlsplit(path).query)).get("user")
+        keys = {"key": self.keys.get(""), "screen_key": self.keys.get(user)}
+        if query := urlencode({name: key for name, key in keys.items() if key}):
+            path += ("&" if "?" in path else "?") + query
         fields = {
             "Origin": f"http://{self.host}",
             "Connection": "Upgrade",
@@ -46,6 +59,18 @@ class Browser:
             **fields,
         }
         return WebSocket(self.begin(path, **fields))
+
+
+def admitted(address):
+    """A Browser that has opened what `eidolon desktop` or `eidolon screen` printed. Its `link` is
+    used up, and its `page` is the path without it."""
+    parts = urlsplit(address.strip())
+    browser, query = Browser(parts.port), dict(parse_qsl(parts.query))
+    browser.link = query.pop("link")
+    browser.page = f"{parts.path}?{urlencode(query)}".removesuffix("?")
+    if not browser.redeem(browser.link):
+        raise AssertionError(f"{address} is refused")
+    return browser
 
 
 def read_head(stream):

@@ -8,7 +8,7 @@ the world runs (objects/desktop) on a `root` of plain objects
 (stand_in.py).
 
 Control is by /development/WORD: `kill` (the host dies), `mend` (all nodes are back), `cut` (all
-connections end), `leave` (the cookie is void). Libraries come from build/page: `make page` first.
+connections end), `leave` (the key is revoked). Libraries come from build/page: `make page` first.
 BUNDLED=1 serves all from there."""
 
 import asyncio

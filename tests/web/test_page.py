@@ -306,7 +306,7 @@ class SurvivalTest(PageTest):
         page.click(".menu button", "Errors")
         page.find(".failure", "ZeroDivisionError")
 
-    def test_browser_without_a_cookie_is_told_how_to_get_in(self):
+    def test_browser_without_a_key_is_told_how_to_get_in(self):
         page = self.page()
         self.server.do("leave")
         page.find(".door", "eidolon desktop DIR")

@@ -27,6 +27,15 @@ class SystemPageTest(with_python.PythonTest):
     def tearDown(self):
         self.assertEqual(self.page.errors(), [])
 
+    def test_key_outlasts_a_reload_and_is_in_no_cookie_address_or_other_origin(self):
+        page = self.page
+        self.assertEqual(page.js("return location.href"), page.address)
+        self.assertEqual(page.devtools("Storage.getCookies")["cookies"], [])
+        page.go(page.address.replace("127.0.0.1", "localhost"))
+        page.find(".door", "new link")
+        page.go(page.address)
+        page.find(".lead", "nothing to save")
+
     def choose(self, entry):
         self.page.click(".bar .new")
         self.page.click(".menu button", entry)

@@ -21,8 +21,7 @@ class BrowserTest(WorldTest):
         return self.world.value("__import__('_browser').link()").strip("'")
 
     def enter(self):
-        status, fields, _ = self.browser.get(f"/?link={self.new_link()}")
-        self.assertEqual((status, fields["location"]), (303, "/"))
+        self.assertTrue(self.browser.redeem(self.new_link()))
 
     def open(self, path, **fields):
         socket = self.browser.open(path, **fields)
@@ -33,18 +32,27 @@ class BrowserTest(WorldTest):
 class Entrance(BrowserTest):
     def test_a_link_is_good_once(self):
         link = self.new_link()
-        _, first, _ = self.browser.get(f"/?link={link}")
-        _, second, _ = Browser(self.browser.port).get(f"/?link={link}")
-        self.assertIn("HttpOnly; SameSite=Strict", first["set-cookie"])
-        self.assertNotIn("set-cookie", second)
-        self.assertEqual(self.open("/terminal?session=main").status, 101)
+        self.assertTrue(self.browser.redeem(link))
+        self.assertFalse(Browser(self.browser.port).redeem(link))
+        self.open("/terminal?session=main").expect(b">>> ")
 
-    def test_without_a_cookie_or_with_a_wrong_one_the_page_learns_what_to_do(self):
+    def test_neither_the_page_nor_the_key_comes_with_a_cookie(self):
+        link = self.new_link()
+        for path in "/", "/screen", "/key":
+            status, fields, _ = self.browser.get(f"{path}?link={link}")
+            self.assertEqual(status, 200)
+            self.assertNotIn("set-cookie", fields)
+        self.assertEqual(fields["cache-control"], "no-store")
+
+    def test_without_a_key_or_with_a_wrong_one_the_page_learns_what_to_do(self):
         self.assertEqual(self.open("/ws").close_code(), STRANGER)
         self.enter()
-        name = self.browser.cookie.split("=")[0]
-        self.browser.cookie = f"{name}={'0' * 32}"
-        self.assertEqual(self.open("/terminal?session=main").close_code(), STRANGER)
+        right = self.browser.keys[""]
+        for key in "0" * 32, right[:-1], right + "0", self.new_link():
+            self.browser.keys[""] = key
+            self.assertEqual(self.open("/terminal?session=main").close_code(), STRANGER)
+        for link in "", "0" * 32, right:
+            self.assertFalse(self.browser.redeem(link))
 
     def test_other_pages_and_other_names_of_this_machine_are_refused(self):
         self.enter()

@@ -76,7 +76,8 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
     if (strcmp(status->world_state, "stopped") == 0 || world_is_unresponsive(cluster)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the world is stopped or does not answer, so it keeps its own code; to "
-                            "boot its files with this release's: %s world reboot %s --cold",
+                            "boot its files with this release's: %s world reboot %s --cold; then "
+                            "upgrade again",
                             command_name(), cluster->shown);
     }
     TRY(system_request(cluster, "upgrade", "renew\n", line, sentence));
@@ -100,8 +101,8 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
         (unsigned)(sizes_promised_bytes(cluster, look.programs_bytes) >> 20);
     if (serves_page &&
         (look.free_bytes >> 20 < needed_mib || upgrade_page(cluster) != OUTCOME_OK)) {
-        progress("warning: the desktop's page is not updated; that needs %u MiB free in the world, "
-                 "and a writable /usr/lib/eidolon; then: %s upgrade %s",
+        progress("warning: the desktop's page is not updated, so links may not work; that needs %u "
+                 "MiB free in the world, and a writable /usr/lib/eidolon; then: %s upgrade %s",
                  needed_mib, command_name(), cluster->shown);
     }
     struct python_files files = {.is_current = true};

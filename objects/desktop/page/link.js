@@ -4,6 +4,8 @@
  * opened again, and those who listen for 'open' ask anew for what they show. Nothing is sent while
  * nobody does anything. */
 
+import { openSocket } from './access.js';
+
 const RETRY_MS = [0, 250, 500, 1000, 2000, 4000];
 const SLOW_MS = 400;
 export const FRAME_BYTES_MAX = 32768;
@@ -102,7 +104,7 @@ function ended(event) {
 export function connect() {
   clearTimeout(timer);
   if (socket || state === 'stranger') return;
-  socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/ws`);
+  socket = openSocket('/ws');
   socket.onopen = () => {
     // 'open' only now: a server that does not want us says so after this.
     ask('hello').then((facts) => { tries = 0; Object.assign(world, facts); }, () => {});

@@ -1,5 +1,6 @@
 /* Puts the page together. */
 
+import { redeemLink } from './access.js';
 import { bar, beginTheme } from './bar.js';
 import { cluster } from './cluster.js';
 import { beginCommand, command } from './command.js';
@@ -67,7 +68,7 @@ Promise.all([known('@windows'), known([])]).then(([open, things]) => {
 
 /* What a browser is shown that may not enter, or not any more. */
 const door = h('div.door', { hidden: true }, h('div', {}, h('h1', {}, 'This page needs a new link.'),
-  h('p', {}, 'A link works only once. Get another on the machine that created the cluster:'),
+  h('p', {}, 'A link works only once, and a key rotation ends it. Get another with:'),
   h('pre', {}, command('desktop')), h('p.faint', {}, 'Your windows and programs are as you left them.')));
 document.body.append(door);
 on('state', () => {
@@ -86,5 +87,5 @@ addEventListener('keydown', (event) => {
 // A file that misses its place must not take the page away.
 for (const name of ['dragover', 'drop']) addEventListener(name, (event) => event.preventDefault());
 
-connect();
+redeemLink().then(connect);
 surface.element.focus({ preventScroll: true });

@@ -4,6 +4,7 @@
  * why that is useless. Of several viewers, the one that was used last sets the screen's size, and
  * the others scale it. */
 
+import { openSocket } from './access.js';
 import { command } from './command.js';
 import { button, h } from './dom.js';
 import { Clipboard } from './screen_clipboard.js';
@@ -40,10 +41,8 @@ function loadLibrary() {
 
 /* What is sent in one task leaves as one message, so that no failover falls between the press and
  * the release of a key. */
-function openSocket(user) {
-  const scheme = location.protocol === 'https:' ? 'wss' : 'ws';
-  const query = new URLSearchParams({ user });
-  const socket = new WebSocket(`${scheme}://${location.host}/screen?${query}`);
+function openScreen(user) {
+  const socket = openSocket('/screen', { user });
   const send = socket.send.bind(socket), pieces = [];
   const flush = () => {
     const message = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
@@ -121,7 +120,7 @@ export class Screen {
       this.ended({});
       return;
     }
-    const socket = openSocket(this.user);
+    const socket = openScreen(this.user);
     socket.addEventListener('close', (event) => this.ended(event));
     this.rfb = new library.RFB(this.view, socket, { shared: true });
     Object.assign(this.rfb, {

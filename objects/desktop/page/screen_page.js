@@ -1,5 +1,6 @@
 /* The page `/screen?user=NAME`: one screen, as large as the browser's window. */
 
+import { redeemLink } from './access.js';
 import { beginCommand } from './command.js';
 import { h } from './dom.js';
 import { Screen } from './screen.js';
@@ -9,4 +10,4 @@ const body = h('main'), tools = h('div.screen-tools');
 beginCommand();
 document.title = user ? `${user} \u2013 Eidolon` : 'Eidolon';
 document.body.append(body, tools);
-new Screen(user, body, tools).focus();
+redeemLink().then(() => new Screen(user, body, tools).focus());

@@ -1,5 +1,6 @@
 /* A terminal at a session of the world. The session goes on whether somebody watches or not. */
 
+import { openSocket } from './access.js';
 import { h } from './dom.js';
 import { colour, library } from './library.js';
 import { on, state } from './link.js';
@@ -72,8 +73,7 @@ class SessionTerminal {
   connect() {
     clearTimeout(this.timer);
     const { cols, rows } = this.terminal;
-    const query = new URLSearchParams({ session: this.session, columns: cols, rows });
-    const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/terminal?${query}`);
+    const socket = openSocket('/terminal', { session: this.session, columns: cols, rows });
     this.socket = socket;
     socket.binaryType = 'arraybuffer';
     // Who comes is shown the screen as it is.

@@ -16,6 +16,7 @@
 #include "objects/session/exec.h"
 #include "objects/session/failures.h"
 #include "objects/session/session.h"
+#include "objects/web/access.h"
 #include "objects/web/browsers.h"
 #include "objects/web/port_web.h"
 #include "objects/web/provided.h"
@@ -82,6 +83,7 @@ uint64_t desktop_poll(uint64_t now_ns)
 {
     if (web == NULL)
         return ABI_NEVER;
+    access_poll();
     sockets_poll();
     if (desktop()->changes != NULL && (file_ready(desktop()->changes) & POLLIN) != 0) {
         desktop()->changes = NULL;
@@ -92,7 +94,7 @@ uint64_t desktop_poll(uint64_t now_ns)
 
 bool desktop_poll_is_due(void)
 {
-    return web != NULL && sockets_poll_is_due();
+    return web != NULL && (sockets_poll_is_due() || access_poll_is_due());
 }
 
 /* --- Browsers --------------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* The WebSocket `/screen?user=NAME`: binary messages carry RFB (RFC 6143) in both directions.
- * objects/web/port_web.c has checked the browser's cookie. */
+ * objects/web/port_web.c has checked the browser's key. */
 #include <string.h>
 
 #include "objects/core/gates.h"

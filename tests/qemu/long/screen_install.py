@@ -1,9 +1,7 @@
 """`screen --install` in a running Debian. It takes long, as apt runs on an emulated node."""
 
-from urllib.parse import urlsplit
-
 import lab
-from browser_clients import Browser
+from browser_clients import admitted
 from compat import needs_compat, released_cluster
 from screens import Desktop
 
@@ -12,10 +10,9 @@ INSTALL_S = 7200
 
 class Install(lab.TestCase):
     def install(self, cluster):
-        link = urlsplit(cluster.command("screen", "--install", "--user", "ann",
-                                        timeout_s=INSTALL_S).strip())
-        browser = Browser(link.port)
-        page = browser.get(f"{link.path}?{link.query}")[1]["location"]
+        browser = admitted(cluster.command("screen", "--install", "--user", "ann",
+                                           timeout_s=INSTALL_S))
+        page = browser.page
         self.assertEqual([browser.get(path)[0] for path in (page, "/novnc.js")], [200, 200])
         socket = browser.open(page)
         self.addCleanup(socket.close)

@@ -4,11 +4,10 @@ import json
 import os
 import struct
 import threading
-from urllib.parse import urlsplit
 
 import lab
 import mock_screen
-from browser_clients import BINARY, Browser
+from browser_clients import BINARY, Browser, admitted
 from lab import FAILED, USAGE
 from privileges import needs_root
 from scenario import Scenario, covers
@@ -52,11 +51,7 @@ class MockScreens(Scenario, lab.TestCase):
 
 class Access(MockScreens):
     def browser(self, *command):
-        link = urlsplit(self.cluster.command(*command).strip())
-        browser = Browser(link.port)
-        browser.link = f"{link.path}?{link.query}"
-        browser.page = browser.get(browser.link)[1]["location"]
-        return browser
+        return admitted(self.cluster.command(*command))
 
     def open(self, browser, path, **fields):
         socket = browser.open(path, **fields)
@@ -75,15 +70,22 @@ class Access(MockScreens):
         self.assertEqual(browser.page, "/screen?user=ann")
         self.assertEqual(browser.get(browser.page)[0], 200)
         self.open(browser, browser.page).expect(b"RFB of ann")
-        name, key = browser.cookie.split("=")
-        desktop = name.removesuffix("-ann")
-        renamed = f"{browser.cookie}; {desktop}={key}; {desktop}-bob={key}"
+        mixed_up = Browser(browser.port)
+        mixed_up.keys = dict.fromkeys(("", "ann", "bob"), browser.keys["ann"])
         for path in ("/screen?user=bob", "/screen", "/ws?user=ann", "/terminal?session=a&user=ann"):
-            self.assertEqual(self.open(browser, path, Cookie=renamed).close_code(), STRANGER, path)
+            self.assertEqual(self.open(mixed_up, path).close_code(), STRANGER, path)
         self.assertEqual(self.open(browser, browser.page, Origin="http://a.invalid").status, 403)
         second = Browser(browser.port)
-        second.get(browser.link)
+        self.assertFalse(second.redeem(browser.link))
         self.assertEqual(self.open(second, browser.page).close_code(), STRANGER)
+
+    def test_a_key_rotation_closes_a_screen_and_ends_its_key(self):
+        browser = self.browser("screen")
+        socket = self.open(browser, browser.page)
+        socket.expect(b"RFB of ann")
+        self.cluster.command("keys", "rotate")
+        self.assertEqual(socket.close_code(), STRANGER)
+        self.assertEqual(self.open(browser, browser.page).close_code(), STRANGER)
 
     def test_the_desktops_link_opens_every_screen(self):
         browser = self.browser("desktop")

@@ -12,7 +12,6 @@ import os
 import subprocess
 import tempfile
 from concurrent import futures
-from urllib.parse import urlsplit
 
 import browser_clients
 import programs
@@ -172,10 +171,7 @@ def web(test, cluster):
 def desktop(test, cluster):
     """The desktop's WebSocket, as its page uses it."""
     cluster.execute("import itertools\nroot.count = lambda n=itertools.count(1): next(n)")
-    link = urlsplit(cluster.command("desktop").strip())
-    browser = browser_clients.Browser(link.port)
-    browser.get(f"/?{link.query}")
-    socket = browser.open("/ws")
+    socket = browser_clients.admitted(cluster.command("desktop")).open("/ws")
     test.addCleanup(socket.close)
 
     def ask(number):

@@ -1,9 +1,8 @@
 """The Python of a world with a system, on real nodes and by the command."""
 
 import os
-from urllib.parse import urlsplit
 
-from browser_clients import TEXT, Browser
+from browser_clients import TEXT, admitted
 from lab import OK, TestCase, eidolon, wait_until
 from sets import release
 
@@ -31,10 +30,7 @@ class SystemPython(TestCase):
         prompt.send("import eidolon, fractions; root.part = fractions.Fraction(1, 3)\n"
                     "root.a = 'b'; eidolon.commit(); print('on', eidolon.node());"
                     "print(input() * 2)\n")
-        link = urlsplit(cluster.command("desktop").strip())
-        browser = Browser(link.port)
-        browser.get(f"/?{link.query}")
-        page = browser.open("/ws")
+        page = admitted(cluster.command("desktop")).open("/ws")
         self.addCleanup(page.close)
         page.send(TEXT, b'{"id": 1, "op": "watch", "path": []}')
         page.expect(b'"Fraction"')

@@ -39,8 +39,6 @@ static void test_web_request_for_a_socket_is_read(void **state)
     assert_true(http_text_is(http_parameter(request.query, "session"), "a"));
     assert_true(http_text_is(http_parameter(request.query, "rows"), "5"));
     assert_int_equal(http_parameter(request.query, "row").bytes, 0);
-    assert_true(http_text_is(http_cookie(request.cookies, "eidolon"), "abc"));
-    assert_int_equal(http_cookie(request.cookies, "eidolo").bytes, 0);
     assert_true(http_text_is(request.socket_key, "key"));
     assert_false(request.closes);
 }
@@ -56,7 +54,7 @@ static void test_web_request_for_half_a_socket_is_for_none(void **state)
     assert_int_equal(request.socket_key.bytes, 0);
 }
 
-/* Two hosts, origins or cookies: one for who checks, another for who uses. */
+/* Two hosts or origins: one for who checks, another for who uses. */
 static void test_web_request_that_says_twice_who_asks_is_refused(void **state)
 {
     (void)state;
@@ -64,7 +62,6 @@ static void test_web_request_that_says_twice_who_asks_is_refused(void **state)
     static const char *const texts[] = {
         "GET / HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n",
         "GET / HTTP/1.1\r\nOrigin: a\r\nOrigin: b\r\n\r\n",
-        "GET / HTTP/1.1\r\nCookie: a\r\nCookie: b\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a\r\n continued\r\n\r\n",
         "GET / HTTP/1.0\r\n\r\n",
         "GET\r\n\r\n",

@@ -273,7 +273,7 @@ static enum outcome revoke_admin(struct cluster *cluster, const char *name)
     progress("%s can no longer log in, but still knows the nodes' keys", name);
     TRY(rotate_finish(cluster, &status, &draft));
     printf("%s is revoked, but was root in the world: check its authorized_keys files, accounts "
-           "and desktop links, then: %s keys rotate %s\n",
+           "and running programs, then: %s keys rotate %s\n",
            name, command_name(), cluster->shown);
     return OUTCOME_OK;
 }

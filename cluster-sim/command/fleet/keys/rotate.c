@@ -240,8 +240,9 @@ const struct command cmd_keys_rotate = {
     .form = "DIR [OPTIONS]",
     .summary = "replace the data key and the world's ssh host key",
     .details = "Afterwards the keys of a removed node open nothing newer. Older data is not "
-               "encrypted again, and connections stay open. Add --nodes if the key of a node that "
-               "stays may have leaked. It also finishes an interrupted revocation.",
+               "encrypted again. Browsers need new links to the desktop and to screens; other "
+               "connections stay open. Add --nodes if the key of a node that stays may have "
+               "leaked. It also finishes an interrupted revocation.",
     .options = {&nodes_option},
     .example = "keys rotate demo",
     .with = rotate_command,
