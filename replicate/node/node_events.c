@@ -206,7 +206,9 @@ static void look_at_clock(struct node *node)
         node_condition_raise(
             node, CONDITION_NODE_CLOCK, "the clock below node %u is %lld s %s those of the others",
             self, (long long)(wrong_s < 0 ? -wrong_s : wrong_s), wrong_s < 0 ? "behind" : "before");
-    } else {
+    } else if (clocks_count_near(&node->clock.clocks, CLOCK_SOURCE_HARDWARE, own_ns,
+                                 (uint64_t)NODE_CLOCK_WRONG_S * SECOND,
+                                 node_now_ns(node)) >= node_quorum(node)) {
         node_condition_clear(node, CONDITION_NODE_CLOCK, "the clock below node %u is right again",
                              self);
     }

@@ -143,6 +143,16 @@ static void test_node_events_clock_that_most_contradict_is_named(void **state)
     assert_true(run_until_told(EVENT_CLOCK, "node 2 is right again"));
 }
 
+static void test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees(void **state)
+{
+    (void)state;
+    nodes->node[2].fake.wall_clock_ns -= 3600000000000ull;
+    assert_true(run_until_told(EVENT_CLOCK, "the clock below node 2 is 3"));
+    nodes_power_cut(&nodes->node[1]);
+    (void)nodes_run(nodes, 3000, NULL);
+    assert_true(node_condition_is_raised(nodes->node[2].node, CONDITION_NODE_CLOCK));
+}
+
 static void test_node_events_lost_disk_is_told_and_when_all_is_there_again(void **state)
 {
     (void)state;
@@ -170,6 +180,7 @@ int main(void)
         TEST(test_node_events_last_node_misses_the_majority_until_it_is_back),
         TEST(test_node_events_lost_disk_is_told_and_when_all_is_there_again),
         TEST(test_node_events_clock_that_most_contradict_is_named),
+        TEST(test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
