@@ -4,6 +4,7 @@
 
 #include "consensus/group_roster.h"
 #include "consensus/message_types.h"
+#include "include/check.h"
 #include "replicate/node/node_internal.h"
 
 enum { MS = 1000000, SECOND = 1000000000, READ_SOON_MS = 10, READ_SELDOM_MS = 4000, EXACT_MS = 2 };
@@ -214,9 +215,45 @@ void node_clock_tell_all(struct node *node)
     }
 }
 
+/* Take the world's clocks from the peer's last note. */
+static void follow(struct node *node, unsigned peer)
+{
+    CHECK(peer <= MACHINE_PEERS_MAX);
+    struct clocks *clocks = &node->clock.clocks;
+    const struct clock_note *note = &clocks->peers[peer].note;
+    /* A node without a vote may have missed that the clock paused while all voters were off. So
+     * nobody follows it, and it corrects its own clock at once, before it can be promoted. */
+    const node_set voters =
+        node_roster(node) != NULL ? group_voters(node->group) : node_members(node);
+    const bool is_voter = node_set_has(voters, node->boot->node_number);
+    const bool from_host = note->hosts && (peer == node_leader(node) || !is_voter);
+    const bool votes = node_set_has(voters, peer);
+    if (note->world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
+        const struct world_time told = {note->world_ns, note->wall_ns, note->epoch};
+        world_follow_time(node->world, &told, &clocks->peers[peer].note_age, from_host);
+        node->clock.from_host = from_host;
+        if (!world_hosting(node->world)) {
+            node->clock.wall.state = (enum wall_state)note->wall_state;
+        }
+    }
+    clocks->peers[peer].is_deferred = note->hosts && (!from_host || world_hosting(node->world));
+}
+
+/* A leader's note can precede the news that it leads. Without that note, this node could resume
+ * the leader's epochs with the clocks of an earlier one, and count an outage twice. */
+static void follow_deferred(struct node *node)
+{
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (node->clock.clocks.peers[peer].is_deferred && peer == node_leader(node)) {
+            follow(node, peer);
+        }
+    }
+}
+
 void node_clock_tick(struct node *node)
 {
     struct node_clock *clock = &node->clock;
+    follow_deferred(node);
     bool hosts = world_hosting(node->world); /* a new leader may fail soon: send at once */
     if (hosts == clock->hosts && node_now_ns(node) < node_clock_deadline_ns(node)) {
         return;
@@ -245,26 +282,11 @@ enum status node_clock_message(struct node *node, unsigned peer,
     if (!clock_note_valid(&note)) {
         return STATUS_INVALID;
     }
-    uint64_t now_ns = node_now_ns(node);
-    struct clock_span age = clocks_reported(&node->clock.clocks, peer, &note, now_ns);
+    (void)clocks_reported(&node->clock.clocks, peer, &note, node_now_ns(node));
     if (node->clock.clocks.peers[peer].notes <= CLOCK_NOTES_ANSWERED) {
         report(node, peer);
     }
-    /* A node without a vote may have missed that the clock paused while all voters were off. So
-     * nobody follows it, and it corrects its own clock at once, before it can be promoted. */
-    const node_set voters =
-        node_roster(node) != NULL ? group_voters(node->group) : node_members(node);
-    const bool is_voter = node_set_has(voters, node->boot->node_number);
-    const bool from_host = note.hosts && (peer == node_leader(node) || !is_voter);
-    const bool votes = node_set_has(voters, peer);
-    if (note.world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
-        const struct world_time told = {note.world_ns, note.wall_ns, note.epoch};
-        world_follow_time(node->world, &told, &age, from_host);
-        node->clock.from_host = from_host;
-        if (!world_hosting(node->world)) {
-            node->clock.wall.state = (enum wall_state)note.wall_state;
-        }
-    }
+    follow(node, peer);
     return STATUS_OK;
 }
 

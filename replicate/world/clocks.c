@@ -74,6 +74,7 @@ void clocks_forget(struct clocks *clocks, unsigned peer)
     clocks->peers[peer].lead = CLOCK_SPAN_UNKNOWN;
     clocks->peers[peer].source = CLOCK_SOURCE_NONE;
     clocks->peers[peer].notes = 0;
+    clocks->peers[peer].is_deferred = false;
 }
 
 void clocks_own(struct clocks *clocks, unsigned self, uint64_t real_ns, enum clock_source source,
@@ -103,6 +104,8 @@ struct clock_span clocks_reported(struct clocks *clocks, unsigned peer,
     (void)clock_span_middle(&age, &middle_ns);
     clocks_own(clocks, peer, note->real_ns + (uint64_t)middle_ns, (enum clock_source)note->source,
                now_ns);
+    clocks->peers[peer].note = *note;
+    clocks->peers[peer].note_age = age;
     return age;
 }
 

@@ -90,6 +90,9 @@ struct clocks {
         uint64_t real_ns; /* that node's own UTC, at our counter value `told_ns` */
         uint64_t told_ns;
         enum clock_source source;
+        struct clock_note note;     /* the last one */
+        struct clock_span note_age; /* when it came */
+        bool is_deferred;           /* it runs the world, and is not yet known as the leader */
     } peers[MACHINE_PEERS_MAX + 1]; /* by node number; our own lead is 0 */
     node_set ignored;               /* their real time does not count, as they do not vote */
 };

@@ -221,6 +221,34 @@ static void test_first_boot_does_not_wait_for_nodes_without_a_clock(void **state
     assert_ahead(0);
 }
 
+static void stop_links(unsigned number, bool stop)
+{
+    for (unsigned peer = 1; peer <= nodes->count; peer++) {
+        for (unsigned lane = 0; lane < MACHINE_LANES; lane++) {
+            nodes->links.pipes[number][peer][lane].stopped = stop;
+            nodes->links.pipes[peer][number][lane].stopped = stop;
+        }
+    }
+}
+
+static void test_returning_node_has_the_clocks_of_its_leader_at_once(void **state)
+{
+    (void)state;
+    struct nodes_node *away = nodes_host(nodes);
+    stop_links(away->number, true);
+    pass_ms(2000);
+    const struct nodes_node *leader = nodes_host(nodes);
+    away->node->world->clock.world_ns += 5 * SECOND_NS; /* an outage that the others missed */
+    stop_links(away->number, false);
+    for (unsigned turn = 0; node_leader(away->node) != leader->number; turn++) {
+        assert_true(turn < TURNS);
+        nodes_turn(nodes);
+    }
+    nodes_turn(nodes);
+    assert_true(world_clock_ns(away->node->world) <
+                world_clock_ns(leader->node->world) + SECOND_NS);
+}
+
 static void test_wall_clock_refusal_outlasts_the_restart_of_every_node(void **state)
 {
     (void)state;
@@ -332,6 +360,7 @@ int main(void)
         FIRST_BOOT(test_late_first_boot_has_the_time_from_its_start),
         FIRST_BOOT(test_first_boot_waits_for_the_time_of_a_majority),
         FIRST_BOOT(test_first_boot_does_not_wait_for_nodes_without_a_clock),
+        TEST(test_returning_node_has_the_clocks_of_its_leader_at_once),
         TEST(test_wall_clock_refusal_outlasts_the_restart_of_every_node),
         TEST(test_wall_clock_refuses_the_first_answer_of_a_new_server),
         TEST(test_wall_clock_counts_time_off_by_either_source),
