@@ -65,7 +65,8 @@ static const struct advice only_node[NODE_NEEDS] = {
     [NEED_REPAIR] =
         {"node @n takes no part: @r",
          "nothing was changed in @f, which has the only copy of this world: keep it, and "
-         "put a good copy there if you have one; save all that can be read: @e backup @d FILE",
+         "put a good copy there if you have one; save all that can be read: @e backup @d FILE\n"
+         "    to accept the loss, and continue with what is left: @e recover @d",
          NULL},
 };
 
