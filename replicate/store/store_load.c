@@ -160,7 +160,7 @@ enum status store_moment_verify(struct store *store)
     return STATUS_CORRUPT;
 }
 
-enum status store_moment_verify_page(struct store *store, uint32_t page)
+enum status store_point_verify_page(struct store *store, uint32_t page)
 {
     struct page_sums sums;
     CHECK(store->phase == PHASE_LOADED);
