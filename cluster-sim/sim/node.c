@@ -188,7 +188,7 @@ static void loop(struct sim *sim, void *context, uint64_t generation)
         return;
     }
     node->turns++;
-    bool fills = node->node->filling;
+    bool fills = node->node->filling && node_takes_part(node->node);
     sim_jobs_advance(node);
     node_tick(node->node);
     sim_cores_poll(node);

@@ -159,9 +159,10 @@ static void roll_back(struct sim *sim, node_set victims)
     }
 }
 
-static uint64_t flushed_sequence(const struct sim_node *node)
+/* NULL: the node takes no part. */
+static const struct log *log_of(const struct sim_node *node)
 {
-    return sim_serving(node) ? node->node->group->log->flushed_sequence : 0;
+    return sim_serving(node) ? node->node->group->log : NULL;
 }
 
 static void zero_batches_after(struct sim_node *node, uint64_t sequence)
@@ -178,25 +179,41 @@ static void zero_batches_after(struct sim_node *node, uint64_t sequence)
     }
 }
 
-/* Each cut begins with a batch that was flushed MARK_MS ago: a later one may look like a torn write. */
+static bool checkpoint_covers(const struct sim_node *node, uint64_t index)
+{
+    struct disk_superblock copies[2];
+    memcpy(&copies[0], node->disk.bytes, sizeof *copies);
+    memcpy(&copies[1], node->disk.bytes + DISK_BLOCK_BYTES, sizeof *copies);
+    return copies[0].raft_index >= index || copies[1].raft_index >= index;
+}
+
+/* Unless it loses nothing, a cut takes an entry that was flushed MARK_MS ago and is still needed.
+ * The loss of only later ones looks like a torn write. */
 static void cut_logs(struct sim *sim, node_set victims)
 {
-    uint64_t kept[SIM_NODES_MAX + 1] = {0};
-    node_set cut = 0;
+    uint64_t kept[SIM_NODES_MAX + 1] = {0}, marked[SIM_NODES_MAX + 1] = {0};
     FOR_EACH_NODE (number, victims) {
-        kept[number] = flushed_sequence(&sim->nodes[number]);
+        const struct log *log = log_of(&sim->nodes[number]);
+        kept[number] = log != NULL ? log->flushed_sequence : 0;
     }
     work(sim, 200 + sim_below(sim, 1000));
     FOR_EACH_NODE (number, victims) {
-        cut |= flushed_sequence(&sim->nodes[number]) > kept[number] ? node_set_of(number) : 0;
+        const struct log *log = log_of(&sim->nodes[number]);
+        if (log != NULL && log_slot_of(log, log->persisted)->sequence > kept[number]) {
+            marked[number] = log->persisted;
+        }
     }
     (sim_chance(sim, 50) ? work : script_pass_ms)(sim, MARK_MS);
-    script_switch_off(sim, victims);
-    FOR_EACH_NODE (number, cut) {
-        sim_note(sim, number, "FAULT the end of its log reads as zeros");
-        zero_batches_after(&sim->nodes[number], kept[number]);
-        sim->nodes[number].timeline.holding = (struct sim_holding){0};
-        sim->injected[SIM_FAULT_ROT]++;
+    FOR_EACH_NODE (number, victims) {
+        struct sim_node *node = &sim->nodes[number];
+        const bool has_rested = log_of(node) != NULL && log_of(node)->last == marked[number];
+        script_switch_off(sim, node_set_of(number));
+        if (marked[number] != 0 && (has_rested || !checkpoint_covers(node, marked[number]))) {
+            sim_note(sim, number, "FAULT the end of its log reads as zeros");
+            zero_batches_after(node, kept[number]);
+            node->timeline.holding = (struct sim_holding){0};
+            sim->injected[SIM_FAULT_ROT]++;
+        }
     }
 }
 
