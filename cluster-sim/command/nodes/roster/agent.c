@@ -84,12 +84,17 @@ enum status agent_roster_fetch(const char *host, unsigned port, struct roster *o
 static enum status fetch_own(const struct cluster *cluster, const char *host, unsigned port,
                              struct roster *out, char reason[REASON_BYTES_MAX])
 {
-    const enum status status = agent_roster_fetch(host, port, out, reason);
-    if (status == STATUS_OK && memcmp(out->head.cluster_id, cluster->id, sizeof cluster->id) != 0) {
+    struct roster found = {0};
+    const enum status status = agent_roster_fetch(host, port, &found, reason);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (memcmp(found.head.cluster_id, cluster->id, sizeof cluster->id) != 0) {
         text_copy(reason, REASON_BYTES_MAX, "its agent belongs to another cluster");
         return STATUS_FOREIGN;
     }
-    return status;
+    *out = found;
+    return STATUS_OK;
 }
 
 /* A node gets another port only if the cluster's is in use, so the search ends at a free one. */
