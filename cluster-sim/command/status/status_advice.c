@@ -384,9 +384,14 @@ static void advise_recovery(const struct cluster *cluster, const struct cluster_
 static void advise_roster(const struct cluster *cluster, const struct cluster_status *status,
                           FILE *to)
 {
-    bool all_refuse = true;
+    bool all_refuse = true, all_silent = true;
     FOR_EACH_NODE (node, cluster->members) {
         all_refuse &= status->nodes[node].host_refuses;
+        all_silent &= status->nodes[node].host_silent;
+    }
+    if (all_silent && !all_refuse) {
+        fprintf(to, "  if these hosts were all replaced, name a current one: %s deploy %s HOST\n",
+                command_name(), cluster->shown);
     }
     if (all_refuse) {
         fprintf(to,

@@ -230,6 +230,13 @@ static void test_status_advice_host_that_was_never_seen_is_to_be_deployed(void *
 
 /* --- A cluster --- */
 
+static void test_status_advice_directory_without_any_host_may_be_outdated(void **state)
+{
+    (void)state;
+    assert_unsaid(advice_for(3, true, "no host"), "all replaced");
+    assert_said(advice_for(1, true, "no host"), "name a current one: eidolon deploy plant HOST");
+}
+
 static void test_status_advice_before_the_first_deploy_is_to_deploy(void **state)
 {
     (void)state;
@@ -500,6 +507,7 @@ int main(void)
         cmocka_unit_test(test_status_advice_reading_node_has_no_slow_disk),
         cmocka_unit_test(test_status_advice_paths_are_those_of_the_host),
         cmocka_unit_test(test_status_advice_host_that_was_never_seen_is_to_be_deployed),
+        cmocka_unit_test(test_status_advice_directory_without_any_host_may_be_outdated),
         cmocka_unit_test(test_status_advice_before_the_first_deploy_is_to_deploy),
         cmocka_unit_test(test_status_advice_without_quorum_no_disk_is_slow),
         cmocka_unit_test(test_status_advice_without_most_disks_names_recover_and_promises_nothing),
