@@ -376,11 +376,12 @@ static enum outcome conclude(struct cluster *cluster, const struct request *requ
         report(cluster, request);
     }
     if (target.may_be_behind) {
-        outcome = outcome_fail(OUTCOME_DEGRADED,
-                               "the backup may lack the latest changes, as %s; keep your older "
-                               "backups",
-                               node_identity_here() != 0 ? "only this host's disk was read"
-                                                         : "most disks are lost or damaged");
+        outcome =
+            outcome_fail(OUTCOME_DEGRADED,
+                         "the backup may lack the latest changes, as %s; keep your older "
+                         "backups",
+                         node_identity_here() != 0 ? "only this host's disk was read"
+                                                   : "most disks are lost or damaged, or disagree");
     }
     if (target.is_substitute) {
         outcome = outcome_fail(OUTCOME_DEGRADED,

@@ -211,6 +211,13 @@ static enum outcome read_survivor(const struct cluster *cluster)
     if (check_releases(cluster) != OUTCOME_OK) {
         return OUTCOME_FAILED;
     }
+    if (recovery.survivors.forked != 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "not recovered: nodes %u and %u have different commits, as disks have "
+                            "gone back in time; choose the side to keep: %s recover %s --from NODE",
+                            recovery.survivors.node, recovery.survivors.forked, command_name(),
+                            cluster->shown);
+    }
     if (found == STATUS_OK) {
         discount_corrupt_disks(cluster);
         return OUTCOME_OK;

@@ -5,6 +5,7 @@
 
 #include "consensus/log.h"
 #include "consensus/message.h"
+#include "consensus/vote.h"
 #include "replicate/limits.h"
 #include "replicate/node/node.h"
 #include "replicate/store/store_restore_points.h"
@@ -75,6 +76,24 @@ enum status disk_knowledge_members(const struct disk_knowledge *knowledge, struc
     }
     return status == STATUS_OK ? members_decode(view.body, view.body_bytes, members, count)
                                : status;
+}
+
+void disk_knowledge_standing(const struct disk_knowledge *knowledge, struct store_file *file,
+                             struct standing *out)
+{
+    const struct disk_superblock *superblock = store_superblock(store_file_store(file));
+    struct vote *vote = NULL;
+    bool is_fresh = false;
+    *out = (struct standing){0};
+    if (vote_create(&vote, store_file_machine(file)) == STATUS_OK &&
+        vote_open(vote, superblock->cluster_id, knowledge->raft_id, &is_fresh) == STATUS_OK) {
+        *out = *vote_standing(vote);
+    }
+    ancestry_extend(&out->ancestry, superblock->raft_index, superblock->raft_term);
+    if (knowledge->log != NULL) {
+        const struct log_mark *mark = log_newest_mark(knowledge->log);
+        ancestry_extend(&out->ancestry, mark->commit_index, mark->commit_term);
+    }
 }
 
 /* The world while the log is replayed. */

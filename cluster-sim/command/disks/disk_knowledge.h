@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
+#include "consensus/standing.h"
 #include "include/disk_format.h"
 #include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
@@ -43,5 +44,9 @@ MUST_CHECK enum status disk_knowledge_members(const struct disk_knowledge *knowl
 MUST_CHECK enum status disk_knowledge_apply(struct disk_knowledge *knowledge,
                                             struct store_file *file, struct page_view *pages,
                                             struct world_record *record, uint64_t *digest);
+
+/* What the disk's node would state to its peers. Zeros where the vote slots do not tell. */
+void disk_knowledge_standing(const struct disk_knowledge *knowledge, struct store_file *file,
+                             struct standing *out);
 
 #endif

@@ -272,7 +272,8 @@ struct candidate {
     struct world_source source;      /* file NULL: it is none, or was tried */
     struct disk_knowledge knowledge; /* log NULL: it is damaged, and the checkpoint counts */
     struct disk_mark mark;           /* outlasts a log that is given up */
-    bool lacks_digest;               /* a first replay has found that */
+    struct standing standing;
+    bool lacks_digest; /* a first replay has found that */
 };
 
 /* What the disk of `node` knows. `why`: why it is not whole, or empty. False: it cannot be read. */
@@ -293,6 +294,7 @@ static bool look_into(struct candidate *found, const struct cluster *cluster, un
     }
     const enum status status = disk_knowledge_open(&found->knowledge, found->source.file, reason);
     found->mark = found->knowledge.mark;
+    disk_knowledge_standing(&found->knowledge, found->source.file, &found->standing);
     if (status != STATUS_OK || found->knowledge.may_lack_entries) {
         text_copy(why, REASON_BYTES_MAX, reason);
     } else if (!store_file_is_damaged(found->source.file)) {
@@ -303,6 +305,39 @@ static bool look_into(struct candidate *found, const struct cluster *cluster, un
             (struct disk_knowledge){.term = superblock->raft_term, .index = superblock->raft_index};
     }
     return true;
+}
+
+/* Terms and indexes mislead where a disk has gone back in time. A superseded copy is no source,
+ * and no log counts for a majority whose node was told that it is outdated. */
+static void discount_old_disks(struct candidate all[], struct world_survivors *survivors)
+{
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        struct candidate *one = &all[node];
+        bool is_superseded = false;
+        for (unsigned other = 1; other <= COMMAND_NODES_MAX; other++) {
+            is_superseded |= standing_is_superseded(&one->standing, &all[other].standing);
+        }
+        if (is_superseded || one->standing.dismissal != DISMISSAL_NONE) {
+            text_copy(survivors->reasons[node], REASON_BYTES_MAX, "its disk is an old copy");
+            one->knowledge.may_lack_entries = true;
+        }
+        if (is_superseded) {
+            close_disk(&one->source);
+            *one = (struct candidate){.source = {.disk = -1}};
+        }
+    }
+}
+
+static void find_forks(const struct candidate all[], struct world_survivors *survivors)
+{
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        if (ancestry_diverges(&all[node].standing.ancestry,
+                              &all[survivors->node].standing.ancestry)) {
+            (void)snprintf(survivors->reasons[node], REASON_BYTES_MAX,
+                           "it has other commits than node %u", survivors->node);
+            survivors->forked = node;
+        }
+    }
 }
 
 static bool knows_more(const struct disk_knowledge *one, const struct disk_knowledge *two)
@@ -467,11 +502,14 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
         if (cluster_has(cluster, node) && !absent[node] &&
             look_into(found, cluster, node, survivors->reasons[node])) {
             present |= 1u << node;
-            logs += found->knowledge.log != NULL && !found->knowledge.may_lack_entries;
         }
         if (found->source.file != NULL && store_file_is_cut_off(found->source.file)) {
             status = STATUS_IO_ERROR;
         }
+    }
+    discount_old_disks(all, survivors);
+    FOR_EACH_NODE (node, cluster->members) {
+        logs += all[node].knowledge.log != NULL && !all[node].knowledge.may_lack_entries;
     }
     const struct disk_knowledge most = all[choose(all, survivors, false)].knowledge;
     const unsigned best = choose(all, survivors, true);
@@ -485,6 +523,8 @@ enum status world_source_of_survivor(struct world_source *out, const struct clus
     const bool has_most_logs = is_fixed && logs >= cluster_quorum(cluster);
     out->may_be_behind = (!has_most_logs && voter_logs <= survivors->voters / 2) ||
                          knows_more(&most, &all[survivors->node].knowledge);
+    find_forks(all, survivors);
+    out->may_be_behind |= survivors->forked != 0;
     compare_marks(out, all, survivors);
     out->term = most.term;
     FOR_EACH_NODE (node, cluster->members) {

@@ -73,6 +73,7 @@ MUST_CHECK enum status world_source_of_stopped(struct world_source *out,
 struct world_survivors {
     unsigned node;          /* has the most up-to-date disk; 0: none is intact */
     unsigned voters, whole; /* voters in its latest membership; those with intact disks */
+    unsigned forked;        /* has commits that exclude those of `node`; 0: none has */
     bool checkpoint_only;   /* its log is damaged: the world is that of its last checkpoint */
     bool lacks_entries;     /* a damaged log had entries that the world lacks, maybe committed */
     bool is_whole_voter[COMMAND_NODES_MAX + 1];

@@ -4,7 +4,7 @@ import os
 import signal
 import subprocess
 
-from lab import DEGRADED, NO_QUORUM, OK, TestCase, wait_until
+from lab import DEGRADED, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from node_disk import path_of
 from sets import slow
 
@@ -43,6 +43,11 @@ class OldDisk(TestCase):
     def orders(self, cluster):
         return cluster.execute("print(*root.orders)").strip()
 
+    def backup(self, cluster):
+        with open(f"{self.copies}/words", "w") as file:
+            file.write("four words of mine\n")
+        return cluster.try_command("backup", f"{self.copies}/backup", "--passphrase-file", file.name)
+
     def await_status(self, cluster, text):
         wait_until(lambda: text in cluster.try_command("status").stdout, f"status says {text}")
 
@@ -55,6 +60,23 @@ class OldDisk(TestCase):
         self.order(cluster, "second")
         self.start_copy(cluster, 1)
         wait_until(lambda: "what it committed alone" in cluster.command("events"), "the event")
+        cluster.wait_ok()
+        self.assertEqual(self.orders(cluster), "first second")
+
+    def test_recover_passes_over_a_copy_that_has_a_later_term(self):
+        cluster = self.begin(1)
+        self.take_copy(cluster, 1)
+        cluster.command("node", "add", "--count", 2)
+        cluster.wait_ok()
+        self.order(cluster, "second")
+        cluster.command("history", "keep", "audit")
+        cluster.kill_all()
+        self.start_copy(cluster, 1)
+        self.order(cluster, "alone")
+        cluster.stop()
+        cluster.lose_disk(3)
+        recovered = cluster.try_command("recover", "--yes")
+        self.assertIn("its disk is an old copy", recovered.stderr)
         cluster.wait_ok()
         self.assertEqual(self.orders(cluster), "first second")
 
@@ -100,6 +122,9 @@ class OldDisk(TestCase):
         status = cluster.try_command("status")
         self.assertExit(status, DEGRADED)
         self.assertIn("--from NODE", status.stdout)
+        cluster.stop()
+        self.assertExit(self.backup(cluster), DEGRADED, "other commits")
+        self.assertExit(cluster.try_command("recover", "--yes"), FAILED, "--from NODE")
         recovered = cluster.try_command("recover", "--from", intact, "--yes")
         self.assertIn(recovered.returncode, (OK, DEGRADED), recovered.stderr)
         cluster.wait_ok()
