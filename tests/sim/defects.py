@@ -88,7 +88,7 @@ DEFECTS = [
     own("checkpoint_of_half_a_delta", "replicate/node/node_checkpoint.c",
         "(image_is_torn(image) && !spills)", "false", "large-epochs:3:20"),
     own("frozen_page_written", "replicate/world/image.c", "        image_capture_page(image, entry);",
-        "        image->frozen_left--;", "heavy"),
+        "        image->frozen_left--;", "cores-full:3:4"),
     own("shadow_not_renewed", "replicate/world/image_capture.c",
         "        image_shadow_take(image, entry);\n", "", "defects"),
     own("frozen_page_stays_writable", "replicate/world/image_capture.c", "} else if (entry->rights == PAGE_WRITE) {",
