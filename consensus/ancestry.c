@@ -89,3 +89,22 @@ bool ancestry_diverges(const struct ancestry *a, const struct ancestry *b)
     }
     return false;
 }
+
+bool ancestry_repeats_term(const struct ancestry *a, const struct ancestry *b)
+{
+    for (uint64_t i = 0; i < a->count; i++) {
+        for (uint64_t k = 0; k < b->count; k++) {
+            if (a->spans[i].term != b->spans[k].term) {
+                continue;
+            }
+            /* With one leader in this term, both logs have these entries of it. */
+            struct ancestry_span common = a->spans[i];
+            common.last = common.last < b->spans[k].last ? common.last : b->spans[k].last;
+            common.first = common.first < b->spans[k].first ? common.first : b->spans[k].first;
+            if (ancestry_excludes(a, &common) || ancestry_excludes(b, &common)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

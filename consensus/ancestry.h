@@ -46,4 +46,7 @@ void ancestry_truncate(struct ancestry *ancestry, uint64_t index);
 bool ancestry_excludes(const struct ancestry *ancestry, const struct ancestry_span *span);
 bool ancestry_diverges(const struct ancestry *a, const struct ancestry *b);
 
+/* Do two whole logs differ before entries of one term? Raft would take them for equal there. */
+bool ancestry_repeats_term(const struct ancestry *a, const struct ancestry *b);
+
 #endif

@@ -107,6 +107,7 @@ static const char *dismissal_words(const struct group *group)
         [DISMISSAL_REMOVED] = "this disk's incarnation was removed from the cluster",
         [DISMISSAL_SUPERSEDED] = "this disk is an old copy from the node's time as the sole voter",
         [DISMISSAL_BAD_CHECKPOINT] = "this disk's checkpoint contradicts a committed entry",
+        [DISMISSAL_REPEATED_TERM] = "other disks went back in time, and repeated a term of this log",
     };
     return words[group_standing(group)->dismissal];
 }

@@ -73,12 +73,17 @@ void group_note_checkpoint(struct group *group)
     group->has_applied_barrier = false;
 }
 
+static uint64_t id_of(const struct log_view *command)
+{
+    uint64_t id;
+    memcpy(&id, command->entry.tag, sizeof id);
+    return id;
+}
+
 void group_note_applied(struct group *group, const struct log_view *view)
 {
     if (view->type == LOG_COMMAND && group->has_applied_barrier) {
-        uint64_t id;
-        memcpy(&id, view->entry.tag, sizeof id);
-        ancestry_identify(&own_standing(group)->ancestry, view->term, id);
+        ancestry_identify(&own_standing(group)->ancestry, view->term, id_of(view));
         vote_standing_changed(group->vote);
         group->owes_ancestry = node_set_up_to(MACHINE_PEERS_MAX);
     }
@@ -111,14 +116,31 @@ node_set group_diverged(const struct group *group)
     return group->diverged & roster_members(&group->membership.roster);
 }
 
+/* The ancestry up to the log's end. An id that the disk does not give at once stays unknown. */
+static void describe_log(struct group *group, struct ancestry *out)
+{
+    const uint64_t last = log_last_index(group->log), first = log_first_index(group->log);
+    bool follows_barrier = group->has_applied_barrier;
+    *out = own_standing(group)->ancestry;
+    extend_from_log(group->log, out, last);
+    for (uint64_t index = group->applied_index + 1; index >= first && index <= last; index++) {
+        const enum log_type type = log_type_of(group->log, index);
+        struct log_view view;
+        if (type == LOG_COMMAND && follows_barrier &&
+            log_fetch(group->log, index, group->send_scratch, &view) == STATUS_OK) {
+            ancestry_identify(out, view.term, id_of(&view));
+        }
+        follows_barrier = type == LOG_CHANGE ? follows_barrier : type == LOG_BARRIER;
+    }
+}
+
 enum status group_send_ancestry(struct group *group, unsigned node)
 {
     if (group_is_leader(group) && (group->peers[node].hello.flags & PEERS_HELLO_STATES) != 0) {
         struct standing_of_leader *message = &group->of_leader;
         message->term = raft_current_term(&group->raft);
-        message->ancestry = own_standing(group)->ancestry;
-        message->commit_index = ancestry_end(&message->ancestry).last;
-        extend_from_log(group->log, &message->ancestry, log_last_index(group->log));
+        message->commit_index = ancestry_end(&own_standing(group)->ancestry).last;
+        describe_log(group, &message->ancestry);
         if (peers_send(group_peers(group), node, PEERS_LANE_RAFT, GROUP_MESSAGE_ANCESTRY, message,
                        sizeof *message, NULL, 0) != STATUS_OK) {
             return STATUS_BUSY;
@@ -150,11 +172,18 @@ enum status group_receive_ancestry(struct group *group, unsigned node,
         return STATUS_OK; /* a deposed leader may lack later commits */
     }
     /* A checkpoint on the other lane can overtake all but the first of these messages. */
-    const struct ancestry *own = &own_standing(group)->ancestry;
-    const bool is_short = peer->ancestry_term != message->term &&
-                          ancestry_end(&message->ancestry).last < ancestry_end(own).last;
-    if (is_short || ancestry_diverges(own, &message->ancestry)) {
+    const uint64_t end =
+        peer->ancestry_term != message->term ? ancestry_end(&message->ancestry).last : UINT64_MAX;
+    const struct ancestry *committed = &own_standing(group)->ancestry;
+    if (end < ancestry_end(committed).last || ancestry_diverges(committed, &message->ancestry)) {
         return refuse_leader(group, node);
+    }
+    struct ancestry *own = &group->leader_ancestry; /* free until the end of this function */
+    describe_log(group, own);
+    if ((ancestry_end(own).term == message->term && end < ancestry_end(own).last) ||
+        ancestry_repeats_term(own, &message->ancestry)) {
+        group_dismiss(group, DISMISSAL_REPEATED_TERM);
+        return STATUS_OK;
     }
     peer->ancestry_term = message->term;
     group->leader_ancestry = message->ancestry;

@@ -106,12 +106,13 @@ class OldDisk(TestCase):
         cluster = self.begin(3)
         leader = cluster.wait_host()
         other, intact = sorted({1, 2, 3} - {leader})
+        cluster.command("history", "keep", "before")
         for node in leader, other:
             self.take_copy(cluster, node)
         cluster.kill(other)
         self.order(cluster, "paid")
         self.order(cluster, "shipped")
-        cluster.command("history", "keep", "audit")
+        cluster.command("history", "keep", "audit")  # a checkpoint, so the disk knows of the commit
         cluster.kill_all()
         for node in leader, other:
             self.start_copy(cluster, node)

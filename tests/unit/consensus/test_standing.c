@@ -63,6 +63,25 @@ static void test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids(voi
     assert_true(diverge(&a, &b));
 }
 
+static void test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_term(void **state)
+{
+    (void)state;
+    struct ancestry follower = {0}, leader = {0}, twin = {0};
+    add(&follower, 2, 1, 50);
+    add(&follower, 3, 51, 70);
+    add(&leader, 2, 1, 50);
+    add(&leader, 3, 51, 60);
+    add(&leader, 4, 61, 90);
+    assert_false(ancestry_repeats_term(&follower, &leader));
+    add(&twin, 2, 1, 55);
+    add(&twin, 3, 56, 90);
+    assert_true(ancestry_repeats_term(&follower, &twin));
+    assert_true(ancestry_repeats_term(&twin, &follower));
+    ancestry_identify(&follower, 3, 0xaa);
+    ancestry_identify(&leader, 3, 0xbb);
+    assert_true(ancestry_repeats_term(&follower, &leader));
+}
+
 static void test_ancestry_that_is_full_forgets_its_oldest_term(void **state)
 {
     (void)state;
@@ -180,6 +199,7 @@ int main(void)
         cmocka_unit_test(test_ancestry_that_lags_or_has_gaps_does_not_diverge),
         cmocka_unit_test(test_ancestry_with_a_term_that_begins_within_another_diverges),
         cmocka_unit_test(test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids),
+        cmocka_unit_test(test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_term),
         cmocka_unit_test(test_ancestry_that_is_full_forgets_its_oldest_term),
         cmocka_unit_test(test_ancestry_ignores_an_entry_that_cannot_follow),
         cmocka_unit_test(test_ancestry_out_of_order_or_too_long_is_invalid),
