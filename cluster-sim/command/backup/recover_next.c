@@ -210,7 +210,7 @@ static int fill(const struct cluster *cluster, struct recovery *recovery,
 
 enum outcome recover_make_next(const struct cluster *cluster, struct recovery *recovery)
 {
-    struct cluster_secrets secrets;
+    struct cluster_secrets secrets = {.roster = NULL};
     struct cluster next = *cluster;
     recovery->cluster = cluster;
     recovery->directory = open(".", O_PATH | O_CLOEXEC);

@@ -12,12 +12,12 @@ enum { UNKNOWN_PAGES_MAX = 2 * STORE_FANOUT * STORE_FANOUT }; /* each takes a sl
 
 /* One restore point on its way. */
 struct copy {
+    struct world_source source;
     struct recovery *recovery;
     struct store_file *file;
     struct store *store;
     const struct restore_point *point;
     uint32_t number;
-    struct world_source source;
     enum status read; /* the first failure of `source` */
     /* The first page whose hash is lost with its map node, and the hash that it gets; 0: none. */
     uint32_t carrier;
