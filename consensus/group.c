@@ -193,12 +193,12 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
 {
     bool fresh = false;
     enum status status = vote_open(group->vote, group->cluster_id, group->raft_id, &fresh);
+    group->leader_ancestry = (struct ancestry){0};
+    group_note_checkpoint(group);
     if (status != STATUS_OK) {
         snprintf(reason, REASON_BYTES_MAX, "the vote slots (term and vote, blocks 2 and 3) cannot be read: %s", status_sentence(status));
         return status == STATUS_BUSY || status == STATUS_IO_ERROR ? status : STATUS_CORRUPT;
     }
-    group->leader_ancestry = (struct ancestry){0};
-    group_note_checkpoint(group);
     if (group_standing(group)->dismissal != DISMISSAL_NONE) {
         snprintf(reason, REASON_BYTES_MAX, "%s", dismissal_words(group));
         return STATUS_STALE;
@@ -207,10 +207,7 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
     status = (never_ran ? log_open_first : log_open)(
         group->log, superblock->log_offset, superblock->log_bytes, group->raft_id,
         group->start.last_index, group->start.last_term, reason);
-    if (status == STATUS_CORRUPT) { /* who repairs it must have what it had */
-        const struct log_mark *mark = log_newest_mark(group->log);
-        ancestry_extend(&vote_standing(group->vote)->ancestry, mark->commit_index, mark->commit_term);
-    }
+    group_note_log(group, status == STATUS_OK);
     if (status != STATUS_OK) {
         return status;
     }
@@ -225,7 +222,7 @@ static enum status read_disk(struct group *group, const struct disk_superblock *
     return group_check_changes(group, reason);
 }
 
-enum status group_start(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
+enum status group_inspect(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
 {
     group_stop(group);
     group->membership.last_voters = 0;
@@ -238,7 +235,12 @@ enum status group_start(struct group *group, const struct disk_superblock *super
     group->raft_id = raft_id_make(superblock->node_number, superblock->incarnation);
     group_address_of(group->raft_id, group->address);
     take_checkpoint(group, superblock);
-    enum status status = read_disk(group, superblock, reason);
+    return read_disk(group, superblock, reason);
+}
+
+enum status group_start(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX])
+{
+    enum status status = group_inspect(group, superblock, reason);
     if (status != STATUS_OK) {
         return status;
     }

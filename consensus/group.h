@@ -91,6 +91,8 @@ void group_set_peers(struct group *group, struct peers *peers);
  * incarnation has ended, the caller awaits its repair.  STALE: the same after ops.dismissed.
  * IO_ERROR: the disk failed.  INVALID: the superblock's numbers cannot be. */
 MUST_CHECK enum status group_start(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX]);
+/* Only the reading of group_start, with the same results. A disk that is damaged elsewhere then knows which commits its repair must keep. */
+MUST_CHECK enum status group_inspect(struct group *group, const struct disk_superblock *superblock, char reason[REASON_BYTES_MAX]);
 
 /* -- events -- */
 void group_tick(struct group *group);               /* due timers, completions that were delivered, applying in bounded steps */

@@ -242,6 +242,8 @@ bool group_pump_waits(const struct group *group);
 void group_note_commits(struct group *group);
 /* Call when `start` has changed. */
 void group_note_checkpoint(struct group *group);
+/* Call when the log was opened, or found bad. */
+void group_note_log(struct group *group, bool is_whole);
 void group_note_applied(struct group *group, const struct log_view *view);
 /* Also of a group that has stopped or could not start. */
 const struct standing *group_standing(const struct group *group);

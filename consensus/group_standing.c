@@ -53,6 +53,15 @@ void group_note_commits(struct group *group)
     if (follow_configuration(group, standing) || ancestry_end(&standing->ancestry).term != term) {
         vote_standing_changed(group->vote);
     }
+    /* It is no sole voter once it has appended a promotion: its peers may know of the commit
+     * first, which would make it seem superseded. */
+    const bool is_sole_voter = group_is_sole_voter(group);
+    if (!is_sole_voter && standing->sole_voter == group->raft_id) {
+        standing->sole_voter = 0;
+        standing->age = standing->configuration_index;
+    } else if (is_sole_voter && group->raft.configuration_uncommitted_index == 0) {
+        standing->sole_voter = group->raft_id; /* a crash may have undone that change */
+    }
 }
 
 void group_note_checkpoint(struct group *group)
@@ -71,6 +80,17 @@ void group_note_checkpoint(struct group *group)
     raft_configuration_close(&configuration);
     vote_standing_changed(group->vote);
     group->has_applied_barrier = false;
+}
+
+void group_note_log(struct group *group, bool is_whole)
+{
+    struct ancestry *ancestry = &own_standing(group)->ancestry;
+    const struct log_mark *mark = log_newest_mark(group->log);
+    if (is_whole) {
+        extend_from_log(group->log, ancestry, log_known_commit(group->log));
+    } else {
+        ancestry_extend(ancestry, mark->commit_index, mark->commit_term);
+    }
 }
 
 static uint64_t id_of(const struct log_view *command)

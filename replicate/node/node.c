@@ -388,6 +388,10 @@ void node_start(struct node *node)
     if (node->disk == STORE_DISK_OK) {
         node_begin_filling(node);
         start_group(node);
+    } else if (node_awaits_repair(node)) {
+        char why[REASON_BYTES_MAX];
+        const enum status status = group_inspect(node->group, store_superblock(node->store), why);
+        (void)status; /* whatever it could read counts */
     }
 }
 
