@@ -22,7 +22,6 @@
 enum {
     RECORD_BYTES_MAX = 16 << 20, /* a longer one is not read, so its files count as unrecorded */
     FORMER_BYTES_MAX = 1 << 20,  /* a record forgets files that are not copied any more beyond it */
-    NAMED_MAX = 20,
     SHOWN_CHARACTERS_MAX = 300,
 };
 
@@ -165,12 +164,18 @@ static void name_record(void)
                    is_system ? RECORD_DIRECTORY "%s" : "%s.copied", choice.tree->place);
 }
 
+/* The record of a directory that was deleted as a whole does not count. */
 static enum outcome read_record(void)
 {
     struct version version;
     char *text = NULL;
     size_t bytes = 0;
     name_record();
+    TRY(remote_ask(choice.remote, "look", choice.tree->place));
+    TRY(take_version(false, &version, NULL));
+    if (version.state.mode == 0) {
+        return OUTCOME_OK;
+    }
     TRY(remote_ask(choice.remote, "get", choice.record_path));
     FILE *copy = open_memstream(&text, &bytes);
     CHECK(copy != NULL);
@@ -237,9 +242,12 @@ static const char *shown(const struct file *file)
     return text;
 }
 
+/* To delete a data file is to change it: an old journal or job must not come back. */
 static enum container_edit compare(const struct file *file)
 {
-    return file->found.state.mode == 0
+    const bool is_copied_data =
+        !file->is_source && S_ISREG(file->before.state.mode) && S_ISREG(file->after.state.mode);
+    return file->found.state.mode == 0 && !is_copied_data
                ? CONTAINER_EDIT_REPLACES
                : container_compare(&file->before.state, &file->after.state, &file->found.state);
 }
@@ -261,6 +269,9 @@ static bool is_chosen(const struct file *file)
 static const char *notice_of(const struct file *file)
 {
     const enum container_edit edit = compare(file);
+    if (edit == CONTAINER_EDIT_CONFLICTS && file->found.state.mode == 0) {
+        return "was deleted in the world, and is not copied; `put` can copy it";
+    }
     if (edit == CONTAINER_EDIT_CONFLICTS) {
         return file->is_source
                    ? "may have been changed in the world, and is replaced"
@@ -290,19 +301,15 @@ static enum outcome refuse_other_types(void)
 static enum outcome decide(void)
 {
     bool needs_undo = false;
-    size_t notices = 0;
     for (const struct file *file = choice.files; file < choice.files + choice.count; file++) {
         const char *notice = notice_of(file);
-        if (notice != NULL && notices++ < NAMED_MAX) {
+        if (notice != NULL) {
             progress("warning: %s %s", shown(file), notice);
         }
         if (is_chosen(file)) {
             json_object_set_new_nocheck(choice.chosen, file->name, json_true());
             needs_undo |= compare(file) == CONTAINER_EDIT_CONFLICTS;
         }
-    }
-    if (notices > NAMED_MAX) {
-        progress("warning: %zu more files may have been changed in the world", notices - NAMED_MAX);
     }
     return needs_undo ? run_undo_keep_source(choice.remote->cluster) : OUTCOME_OK;
 }

@@ -53,7 +53,7 @@ class Changes:
         self.shop()
         self.write("main.py", SHOP % "later")
         self.assertEqual(self.run_quietly("milk"), "later tea milk")
-        self.shell(f"rm -r {self.there}/data")
+        self.shell(f"rm -r {self.there}")
         self.assertEqual(self.run_quietly(), "later")
         self.write("data/orders.json", '["jam"]')
         self.assertEqual(self.run_quietly(), "later jam")
@@ -64,6 +64,17 @@ class Changes:
         result = self.try_run()
         self.assertExit(result, OK, f"{self.there}/data/orders.json differs", "it stays")
         self.assertEqual((result.stdout, self.run_quietly()), ("first tea\n", "first tea"))
+
+    def test_deleted_data_stays_deleted_and_deleted_source_returns(self):
+        self.shop()
+        self.write("data/job", "once")
+        self.run_quietly()
+        self.shell(f"rm {self.there}/data/job {self.there}/main.py")
+        self.assertEqual(self.run_quietly(), "first tea")
+        self.assertEqual(self.shell(f"ls {self.there}/data"), "orders.json")
+        self.write("data/job", "twice")
+        self.assertExit(self.try_run(), OK, f"{self.there}/data/job was deleted in the world")
+        self.assertEqual(self.shell(f"ls {self.there}/data"), "orders.json")
 
     def test_source_that_both_have_changed_is_replaced_after_an_undo_point(self):
         self.shop()
@@ -96,6 +107,14 @@ class SmallSystem(lab.Shared, Changes, lab.TestCase):
         result = self.try_run()
         self.assertExit(result, OK, "orders.json differs", "main.py may have been changed", "--at")
         self.assertEqual((result.stdout, self.run_quietly()), ("later tea\n", "later tea"))
+
+    def test_all_files_that_stay_are_named(self):
+        self.shop()
+        names = [f"note{number}.txt" for number in range(25)]
+        self.shell(f"cd {self.there}; for name in {' '.join(names)}; do echo world >$name; done")
+        for name in names:
+            self.write(name, "workstation")
+        self.assertExit(self.try_run(), OK, *(f"{name} differs" for name in names))
 
     def test_directory_replaces_no_file_of_the_program(self):
         self.shop()
