@@ -31,9 +31,11 @@ static const struct command_option back_option = {"--back", .help = "switch back
 
 static enum outcome run_start(struct cluster *cluster, const struct arguments *arguments)
 {
-    TRY(start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
-                      migration_afresh));
+    const enum outcome outcome =
+        start_cluster(cluster, arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS),
+                      migration_afresh);
     offline_report(cluster->hosts.reach, cluster->shown);
+    TRY(outcome);
     history_begin(cluster);
     return OUTCOME_OK;
 }

@@ -86,7 +86,13 @@ class OfflineClone(lab.Shared, Original):
 
     def test_clone_of_a_backup_is_offline_unless_told_otherwise(self):
         backup = self.backup(self.original)
-        self.assert_offline(self.restore(OFFLINE, backup, "--clone", *self.secret))
+        clone = self.restore(OFFLINE, backup, "--clone", *self.secret)
+        self.assert_offline(clone)
+        clone.command("stop")
+        os.remove(os.path.join(clone.directory, "node1", "disk.img"))
+        result = clone.try_command("start")
+        self.assertNotEqual(result.returncode, OK)
+        self.assertIn(OFFLINE, result.stderr)
         self.assert_online(self.restore(ONLINE, backup, "--clone", "--online", *self.secret))
         self.assert_online(self.original)
         self.assertNotIn("network:", self.original.command("status"))
