@@ -1,5 +1,6 @@
 /* `eidolon deploy`: copies each host's bundle and installs its node, over the user's own ssh.
  * With --code, it installs one node on a bare machine (install/machine.h). */
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
@@ -18,7 +19,9 @@
 #include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/status/status_advice.h"
 
 static const struct command_option force_option = {
     "--force", .help = "install even from an outdated DIR; with --code, also on a disk that is "
@@ -190,6 +193,49 @@ static node_set select_nodes(const struct cluster *cluster, const struct argumen
     return nodes;
 }
 
+/* `recover` leaves a blank first disk for each lost node, which replaces that of its host. */
+static bool would_replace_disk(const struct cluster *cluster, unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    FILE *first = fopen(node_path(path, node, "first-disk"), "re");
+    if (first == NULL) {
+        return false;
+    }
+    const bool is_blank = fgetc(first) == 0;
+    (void)fclose(first);
+    return is_blank && status.nodes[node].host_silent &&
+           host_check_content(cluster, node) == HOST_HAS_NODE;
+}
+
+/* A disk from before `recover` may be the only one with the last changes of that time. It is erased
+ * only if its host is named; one whose node has kept its identity also needs `force`. */
+static node_set find_spared(const struct cluster *cluster, const struct arguments *arguments,
+                            node_set nodes, bool force)
+{
+    const bool is_named = arguments->word_count > 1;
+    node_set spared = 0;
+    FOR_EACH_NODE (node, nodes) {
+        const char *host = hosts_address_of(cluster->hosts.names[node - 1]);
+        char directory[HOSTS_NODE_DIRECTORY_BYTES];
+        if (is_named && (force || status.nodes[node].host_silent)) {
+            continue;
+        }
+        if (status_is_suspended(&status, node)) {
+            progress("node %u is skipped, and keeps its disk:", node);
+            status_advise_suspended(cluster, &status, node, stderr);
+            spared |= node_set_of(node);
+        } else if (would_replace_disk(cluster, node)) {
+            progress("node %u is skipped: %s has a disk that may be from before a `recover`; to "
+                     "save it, as root there: eidolon backup %s FILE; then let it join with a "
+                     "blank disk: %s deploy %s %s",
+                     node, host, hosts_node_directory(cluster->id, node, directory), command_name(),
+                     cluster->shown, host);
+            spared |= node_set_of(node);
+        }
+    }
+    return spared;
+}
+
 static enum outcome settle_port(struct cluster *cluster, const struct arguments *arguments)
 {
     node_set nodes = 0;
@@ -224,10 +270,12 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     options.force = arguments_has(arguments, &force_option);
     TRY(refresh(cluster, arguments, options.force, &known));
     TRY(check_hosts(cluster, arguments));
-    const node_set nodes = select_nodes(cluster, arguments);
+    node_set nodes = select_nodes(cluster, arguments);
     if (options.code != NULL) {
         return deploy_machine(cluster, node_set_next(nodes, 0), &options, (nodes & known) != 0);
     }
+    const node_set spared = find_spared(cluster, arguments, nodes, options.force);
+    nodes &= ~spared;
     if (known != 0 && !options.force) {
         TRY(agents_require_current(cluster, &status, "deploy", true));
         TRY(revise_accel(cluster, nodes));
@@ -241,6 +289,9 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     if (worst != OUTCOME_OK) {
         return worst;
     }
+    if (spared != 0) {
+        return outcome_fail(OUTCOME_DEGRADED, "not all nodes are installed (see the reason above)");
+    }
     TRY(node_settings_note_accel(cluster));
     progress("the nodes are installed; check them: %s status %s", command_name(), cluster->shown);
     return OUTCOME_OK;
@@ -251,8 +302,8 @@ const struct command cmd_deploy = {
     .form = "DIR [HOST...] [OPTIONS]",
     .summary = "install the nodes on their hosts, or on bare machines",
     .details = "For a cluster that was created with --hosts. Runs `node install` over ssh on each "
-               "HOST, or "
-               "on all hosts if none is named. Each host needs eidolon, and a login as root or "
+               "HOST; if none is named, on all hosts but those with a disk from before `recover`. "
+               "Each host needs eidolon, and a login as root or "
                "sudo without a password. It refuses if DIR is an outdated copy; if all its hosts "
                "were replaced, a current HOST updates it. A node that has "
                "run before gets a new key on a blank machine. With --code, it "

@@ -200,7 +200,7 @@ static void advise_release(const struct cluster *cluster, const struct cluster_s
 }
 
 /* Only the keys from before `recover` can read its disk. */
-static void advise_suspended(const struct cluster *cluster, const struct cluster_status *status,
+void status_advise_suspended(const struct cluster *cluster, const struct cluster_status *status,
                              unsigned node, FILE *to)
 {
     char directory[HOSTS_NODE_DIRECTORY_BYTES];
@@ -234,7 +234,7 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     const struct advice *advice = &advices[need];
     const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
     if (status_is_suspended(status, node)) {
-        advise_suspended(cluster, status, node, to);
+        status_advise_suspended(cluster, status, node, to);
         return;
     }
     if (status->nodes[node].awaits_first_disk) {

@@ -17,4 +17,8 @@
 /* Print the advice to `to`; nothing if the cluster is healthy. */
 void status_advise(const struct cluster *cluster, const struct cluster_status *status, FILE *to);
 
+/* Only the advice for `node`, which is suspended. */
+void status_advise_suspended(const struct cluster *cluster, const struct cluster_status *status,
+                             unsigned node, FILE *to);
+
 #endif

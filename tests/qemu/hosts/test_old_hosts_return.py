@@ -45,6 +45,10 @@ class OldHosts(Site):
         self.wait_advice("plant", "it is suspended", 2)
         self.assertIn(f"as root on {a.address}: eidolon backup /var/lib/eidolon/",
                       self.eidolon("status", "plant").stdout)
+        for options in (), ("--force",):
+            self.assertExit(self.eidolon("deploy", "plant", *options), DEGRADED,
+                            "node 1 is skipped", "node 2 is skipped",
+                            f"as root on {a.address}: eidolon backup /var/lib/eidolon/")
         self.assertEqual(self.shell("plant", STORY), "before\nafter\n")
         result = self.on_host(a, "eidolon status /var/lib/eidolon/*")
         self.assertExit(result, DEGRADED)
@@ -56,6 +60,8 @@ class OldHosts(Site):
         self.power_on(b)
         self.wait_advice("older", "the world continues in the directory where", 2)
         self.assertExit(self.eidolon("recover", "older", "--yes"), FAILED, "was recovered before")
+        self.assertExit(self.eidolon("deploy", "plant"), FAILED,  # no recovered node hears them
+                        "node 1 is skipped", "node 2 is skipped", f"deploy plant {a.address}")
 
         secret = self.place / "secret"
         secret.write_text("four words of mine\n")
@@ -98,7 +104,15 @@ class OldHosts(Site):
         shutil.rmtree(files)
         (self.place / "snapshot").rename(files)
         self.power_on(a)
-        self.wait_advice("plant", f"deploy plant {a.address} --force")
+        advice = f"deploy plant {a.address} --force"
+        self.wait_advice("plant", advice)
+        for code, *words in ((DEGRADED, "deploy", "plant"), (DEGRADED, "deploy", "plant", a.address),
+                             (FAILED, "upgrade", "plant"),
+                             (FAILED, "recover", "plant", "--from", 2, "--yes")):
+            result = self.eidolon(*words)
+            self.assertExit(result, code, "is suspended", "backup /var/lib/eidolon/", advice)
+            self.assertNotIn("out of date", result.stderr)
+        self.done("deploy", "plant", b.address)
         self.assertEqual(self.shell("plant", STORY), "before\nafter\n")
         self.done("deploy", "plant", a.address, "--force")
         self.wait_state("plant")

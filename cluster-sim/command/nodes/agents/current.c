@@ -15,6 +15,8 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
 
+#define SUSPENDED "is suspended, as it has the world from before a `recover`; nothing was changed"
+
 static struct background_call call;
 
 static enum status ask(unsigned node, const char *line)
@@ -72,13 +74,36 @@ static bool has_other_keys(unsigned node)
     return disk_read_key_digest(node, line + strlen(line)) == 0 && ask(node, line) == STATUS_STALE;
 }
 
+/* Unless it was rolled back since: then it is suspended, and the directory is not to blame. */
+static enum outcome refuse_suspended(const struct cluster *cluster, const struct node_status *about,
+                                     unsigned node, const char *what)
+{
+    char directory[HOSTS_NODE_DIRECTORY_BYTES];
+    const char *host = hosts_address_of(cluster->hosts.names[node - 1]);
+    if (node_is_bare_metal(about)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: node %u on %s " SUSPENDED "; see what to do: %s status %s",
+                            what, node, host, command_name(), cluster->shown);
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s refused: node %u on %s " SUSPENDED "; to save its disk, as root there: "
+                        "eidolon backup %s FILE; then let it join with a blank disk: %s deploy %s "
+                        "%s --force",
+                        what, node, host, hosts_node_directory(cluster->id, node, directory),
+                        command_name(), cluster->shown, host);
+}
+
 /* `sends_bundles`: they would apply an unfinished change to all nodes at once. */
 static enum outcome require_settings(const struct cluster *cluster,
                                      const struct cluster_status *status, const char *what,
                                      bool sends_bundles, bool is_resizing)
 {
     struct settings_survey survey;
-    node_settings_survey(cluster, node_settings_reachable(cluster, status), &survey);
+    node_set asked = node_settings_reachable(cluster, status);
+    FOR_EACH_NODE (node, cluster->members) {
+        asked &= status_is_suspended(status, node) ? ~node_set_of(node) : asked;
+    }
+    node_settings_survey(cluster, asked, &survey);
     if (survey.directory_lags && strcmp(what, "network set") != 0) {
         return outcome_fail(
             OUTCOME_FAILED,
@@ -123,6 +148,13 @@ enum outcome agents_require_current(const struct cluster *cluster,
         char kernel[NODE_PATH_BYTES];
         const char *difference = NULL;
         if (about->host_silent || about->bundle_waits) {
+            continue;
+        }
+        if (status_is_suspended(status, node)) {
+            /* `deploy` touches such a node only on request. */
+            if (strcmp(what, "deploy") != 0 && has_other_keys(node)) {
+                return refuse_suspended(cluster, about, node, what);
+            }
             continue;
         }
         if (has_other_keys(node)) {

@@ -112,7 +112,8 @@ enum host_content host_check_content(const struct cluster *cluster, unsigned nod
     char name[HOSTS_NODE_NAME_BYTES], line[sizeof content_script + sizeof name + 10];
     (void)snprintf(line, sizeof line, content_script, name_prefix(cluster, name), node);
     const int end = host_shell_run(cluster->hosts.names[node - 1], line, "/dev/null");
-    return end == HOST_SHELL_NO_NODE ? HOST_BLANK
-           : end == OLD_RELEASE      ? HOST_BLANK_OLD_RELEASE
-                                     : HOST_MAY_HAVE_NODE;
+    return end == 0                    ? HOST_HAS_NODE
+           : end == HOST_SHELL_NO_NODE ? HOST_BLANK
+           : end == OLD_RELEASE        ? HOST_BLANK_OLD_RELEASE
+                                       : HOST_MAY_HAVE_NODE;
 }

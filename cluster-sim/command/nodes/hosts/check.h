@@ -17,7 +17,8 @@ MUST_CHECK enum outcome host_check(const struct cluster *cluster, const char *ho
 MUST_CHECK enum outcome host_check_memory(const char *host, unsigned memory_mib);
 
 enum host_content {
-    HOST_MAY_HAVE_NODE, /* also if it is unreachable */
+    HOST_MAY_HAVE_NODE, /* it cannot be asked */
+    HOST_HAS_NODE,
     HOST_BLANK,
     HOST_BLANK_OLD_RELEASE, /* it cannot install a node with a roster */
 };
