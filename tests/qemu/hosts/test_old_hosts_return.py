@@ -106,7 +106,8 @@ class OldHosts(Site):
         self.power_on(a)
         advice = f"deploy plant {a.address} --force"
         self.wait_advice("plant", advice)
-        for code, *words in ((DEGRADED, "deploy", "plant"), (DEGRADED, "deploy", "plant", a.address),
+        for code, *words in ((DEGRADED, "deploy", "plant"),
+                             (DEGRADED, "deploy", "plant", a.address),
                              (FAILED, "upgrade", "plant"),
                              (FAILED, "recover", "plant", "--from", 2, "--yes")):
             result = self.eidolon(*words)
