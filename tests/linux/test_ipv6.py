@@ -55,7 +55,8 @@ class Wire(Case):
     def test_a_neighbours_address_is_taken_from_the_option_of_that_type(self):
         nonce = b"\x0e\1" + b"\2wrong"
         head = bytes([wire6.QUESTION]) + bytes(7) + wire6.packed(self.own)
-        cases = ("fe80::a", b"\1\0"), ("fe80::b", nonce), ("fe80::c", nonce + b"\1\1" + self.tap.mac)
+        cases = (("fe80::a", b"\1\0"), ("fe80::b", nonce),
+                 ("fe80::c", nonce + b"\1\1" + self.tap.mac))
         for source, options in cases:
             self.tap.say(self.own, ICMP, head + options, source=source)
         answer = self.tap.wait(lambda packet: packet.kind == wire6.ADVERTISEMENT)

@@ -46,7 +46,7 @@ class OldDisk(TestCase):
     def backup(self, cluster):
         with open(f"{self.copies}/words", "w") as file:
             file.write("four words of mine\n")
-        return cluster.try_command("backup", f"{self.copies}/backup", "--passphrase-file", file.name)
+        return cluster.try_command("backup", f"{self.copies}/saved", "--passphrase-file", file.name)
 
     def await_status(self, cluster, text):
         wait_until(lambda: text in cluster.try_command("status").stdout, f"status says {text}")
