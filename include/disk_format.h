@@ -2,12 +2,14 @@
  *
  * All little-endian, in blocks of 4096 bytes:
  *   block 0, 1           superblocks: each commit writes one, and then the other
- *   block 2, 3           vote slots (term, vote, boot number, evidence), alternating by sequence
+ *   block 2, 3           vote slots (term, vote, boot number, evidence, standing), alternating
  *   block 4              what the management command `probe write` writes; never read. Blocks 64 to 255: `probe bulk`
  *   block 5              what a node writes to see whether its disk answers; never read
  *   block 6 to 15        copies of the page store's top blocks (replicate/store/store_copies.c)
  *   block 16 to 47       the log's parity (consensus/log_parity.h)
  *   block 48 to 51       two copies of the roster (include/roster.h)
+ *   block 52, 53         the log's marks (consensus/log_mark.h)
+ *   block 60             notices of ended lineages (replicate/roster/lineage.h)
  *   log_offset           log region, a ring of records (format in consensus/log.h)
  *   store_offset         page store: slots of one block each (format of map nodes in replicate/store/store_format.h)
  *
