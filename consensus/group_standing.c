@@ -54,8 +54,9 @@ void group_note_commits(struct group *group)
         vote_standing_changed(group->vote);
     }
     /* It is no sole voter once it has appended a promotion: its peers may know of the commit
-     * first, which would make it seem superseded. */
-    const bool is_sole_voter = group_is_sole_voter(group);
+     * first, which would make it seem superseded. The id decides, not the node number: a newcomer
+     * replays the time when an earlier incarnation was the sole voter. */
+    const bool is_sole_voter = sole_voter_of(&group->raft.configuration) == group->raft_id;
     if (!is_sole_voter && standing->sole_voter == group->raft_id) {
         standing->sole_voter = 0;
         standing->age = standing->configuration_index;
