@@ -170,7 +170,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_SIZES_PENDING] = {"sizes-pending", EVENT_NODE, true,
                                  "or give that command the values that the node is to keep"},
     [CONDITION_DIVERGED] = {"diverged", EVENT_DISK, true,
-                            "choose the side to keep: eidolon recover DIR --from NODE"},
+                            "save the side that runs, if one does: eidolon backup DIR FILE\n"
+                            "choose the side to keep, which erases the other: eidolon recover DIR "
+                            "--from NODE"},
 };
 
 #endif

@@ -242,6 +242,9 @@
 #define MANAGEMENT_SUSPENDED "it is suspended for a cold reboot"
 #define MANAGEMENT_SUSPENDED_HUNG MANAGEMENT_SUSPENDED ", as it did not answer"
 
+/* In the reason of a disk that has the state `corrupt` only because it awaits a repair. */
+#define MANAGEMENT_DISK_INTACT "nothing is damaged"
+
 /* How the reason of a world begins that cannot be born. The command looks for it. */
 #define MANAGEMENT_NO_PROGRAM \
     "this node's release does not have the program that this cluster's worlds are born of"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "include/event.h"
+#include "include/management.h"
 #include "replicate/node/node_internal.h"
 
 static uint64_t fresh_incarnation(const struct node *node)
@@ -58,8 +59,8 @@ void node_await_rejoin(struct node *node, const char *why)
 {
     node->damaged_id = raft_id_make(node->boot->node_number, fresh_incarnation(node));
     node_stand_aside(node, STORE_DISK_CORRUPT,
-                     "%s: nothing is damaged; the node keeps its disk, and rejoins when a majority "
-                     "of the others runs and has all its commits",
+                     "%s: " MANAGEMENT_DISK_INTACT "; the node keeps its disk, and rejoins when a "
+                     "majority of the others runs and has all its commits",
                      why);
 }
 

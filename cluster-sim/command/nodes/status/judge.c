@@ -95,6 +95,10 @@ static void judge_answer(const struct cluster *cluster, struct node_status *node
     if (node->need != NEED_NOTHING) {
         return;
     }
+    if (!node->majority && node->conditions[CONDITION_DIVERGED].text[0] != 0) {
+        text_copy(node->reason, sizeof node->reason, "it has commits that others lack");
+        return;
+    }
     if (joining) {
         node->need = NEED_TIME;
         (void)snprintf(node->reason, sizeof node->reason, "not a %s yet: it %s",

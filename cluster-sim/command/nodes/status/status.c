@@ -18,6 +18,7 @@
 #include "cluster-sim/command/nodes/status/leaders.h"
 #include "cluster-sim/command/nodes/status/world.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/management.h"
 #include "include/release.h"
 
 /* --- Parsing --- */
@@ -176,7 +177,9 @@ static void parse_line(struct node_status *node, const char *line)
         get_word(line, "state", node->disk_state);
         char reason[STATUS_REASON_BYTES];
         get_reason(line, reason);
-        if (strcmp(node->disk_state, "ok") != 0) {
+        if (strstr(reason, MANAGEMENT_DISK_INTACT) != NULL) {
+            text_copy(node->reason, sizeof node->reason, reason);
+        } else if (strcmp(node->disk_state, "ok") != 0) {
             snprintf(node->reason, sizeof node->reason, "disk %s%s%.250s", node->disk_state, reason[0] != 0 ? ": " : "", reason);
         }
     } else if (strncmp(line, "disk_health ", 12) == 0) {
