@@ -19,6 +19,11 @@ bool ancestry_is_valid(const struct ancestry *ancestry)
     return previous.term <= GROUP_NUMBER_MAX && previous.last <= GROUP_NUMBER_MAX;
 }
 
+size_t ancestry_unused_bytes(const struct ancestry *ancestry)
+{
+    return (ANCESTRY_TERMS_MAX - ancestry->count) * sizeof *ancestry->spans;
+}
+
 struct ancestry_span ancestry_end(const struct ancestry *ancestry)
 {
     return ancestry->count > 0 ? ancestry->spans[ancestry->count - 1] : (struct ancestry_span){0};

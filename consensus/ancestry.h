@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "consensus/limits.h"
@@ -29,6 +30,9 @@ static_assert(sizeof(struct ancestry) == 8 + 64 * 32, "ancestry layout");
 
 /* Check one that comes from a disk or a peer, before any other call. */
 bool ancestry_is_valid(const struct ancestry *ancestry);
+
+/* A message that ends with an ancestry leaves out its unused spans, which have this size. */
+size_t ancestry_unused_bytes(const struct ancestry *ancestry);
 
 /* The newest span; all zeros if there is none. */
 struct ancestry_span ancestry_end(const struct ancestry *ancestry);

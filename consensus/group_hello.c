@@ -43,7 +43,8 @@ void group_damaged_hello(uint64_t raft_id, struct peers_hello *hello)
 
 struct peers_span group_own_statement(const struct group *group)
 {
-    return (struct peers_span){group_standing(group), sizeof(struct standing)};
+    const struct standing *own = group_standing(group);
+    return (struct peers_span){own, sizeof *own - ancestry_unused_bytes(&own->ancestry)};
 }
 
 /* --- What a peer says --- */
@@ -69,9 +70,7 @@ static const struct standing *standing_of(struct group *group,
     struct standing *standing = &group->stated;
     if (greeting->statement_bytes == 0) {
         estimate_standing(group, &greeting->hello, standing);
-    } else if (greeting->statement_bytes >= sizeof *standing) { /* a later release may say more */
-        memcpy(standing, greeting->statement, sizeof *standing);
-    } else {
+    } else if (!standing_read(standing, greeting->statement, greeting->statement_bytes)) {
         return NULL;
     }
     const bool is_related =

@@ -162,8 +162,9 @@ enum status group_send_ancestry(struct group *group, unsigned node)
         message->term = raft_current_term(&group->raft);
         message->commit_index = ancestry_end(&own_standing(group)->ancestry).last;
         describe_log(group, &message->ancestry);
+        const size_t bytes = sizeof *message - ancestry_unused_bytes(&message->ancestry);
         if (peers_send(group_peers(group), node, PEERS_LANE_RAFT, GROUP_MESSAGE_ANCESTRY, message,
-                       sizeof *message, NULL, 0) != STATUS_OK) {
+                       bytes, NULL, 0) != STATUS_OK) {
             return STATUS_BUSY;
         }
     }
@@ -182,11 +183,13 @@ enum status group_receive_ancestry(struct group *group, unsigned node,
 {
     struct standing_of_leader *message = &group->of_leader;
     struct group_peer *peer = &group->peers[node];
-    if (raw->header_bytes != sizeof *message || raw->body_bytes != 0) {
+    if (raw->header_bytes > sizeof *message || raw->body_bytes != 0) {
         return STATUS_INVALID;
     }
-    memcpy(message, raw->header, sizeof *message);
-    if (!ancestry_is_valid(&message->ancestry)) {
+    memset(message, 0, sizeof *message);
+    memcpy(message, raw->header, raw->header_bytes);
+    if (!ancestry_is_valid(&message->ancestry) ||
+        raw->header_bytes != sizeof *message - ancestry_unused_bytes(&message->ancestry)) {
         return STATUS_INVALID;
     }
     if (!group_running(group) || message->term < raft_current_term(&group->raft)) {

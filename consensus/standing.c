@@ -1,10 +1,19 @@
 #include "consensus/standing.h"
 
+#include <string.h>
+
 bool standing_is_valid(const struct standing *standing)
 {
     return standing->is_wanted_alone <= 1 && standing->dismissal < DISMISSAL_END &&
            standing->configuration_index <= GROUP_NUMBER_MAX &&
            standing->age <= standing->configuration_index && ancestry_is_valid(&standing->ancestry);
+}
+
+bool standing_read(struct standing *out, const void *statement, size_t bytes)
+{
+    *out = (struct standing){0};
+    memcpy(out, statement, bytes < sizeof *out ? bytes : sizeof *out);
+    return standing_is_valid(out) && bytes >= sizeof *out - ancestry_unused_bytes(&out->ancestry);
 }
 
 static bool is_sole_voter(const struct standing *standing)

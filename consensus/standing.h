@@ -46,6 +46,9 @@ static_assert(sizeof(struct standing_of_leader) == 16 + sizeof(struct ancestry),
 /* Check one that comes from a disk or a peer, before any other call. */
 bool standing_is_valid(const struct standing *standing);
 
+/* Take one from a statement, in which a later release may say more. False: it is malformed. */
+bool standing_read(struct standing *out, const void *statement, size_t bytes);
+
 /* Note a committed configuration. False: it is not newer than the known one. */
 bool standing_configure(struct standing *standing, uint64_t index, uint64_t sole_voter);
 

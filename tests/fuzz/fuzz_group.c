@@ -269,15 +269,18 @@ static void receive(struct fuzz_input *input, unsigned peer)
     CHECK(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_CORRUPT || status == STATUS_REFUSED);
 }
 
-static void make_ancestry(struct fuzz_input *input, struct ancestry *out)
+/* Returns the bytes that a message leaves out. */
+static size_t make_ancestry(struct fuzz_input *input, struct ancestry *out)
 {
     *out = group_standing(group)->ancestry;
     ancestry_truncate(out, near(input, ancestry_end(out).last));
     const struct ancestry_span end = ancestry_end(out);
     ancestry_extend(out, near(input, end.last), near(input, end.term));
+    const size_t unused_bytes = ancestry_unused_bytes(out);
     if (fuzz_byte(input) == 255) {
         ((uint8_t *)out)[fuzz_byte(input)] = fuzz_byte(input);
     }
+    return unused_bytes;
 }
 
 static void receive_ancestry(struct fuzz_input *input, unsigned peer)
@@ -285,8 +288,8 @@ static void receive_ancestry(struct fuzz_input *input, unsigned peer)
     static struct standing_of_leader leader;
     leader.term = near(input, vote_term(group->vote));
     leader.commit_index = fuzz_number(input);
-    make_ancestry(input, &leader.ancestry);
-    const struct peers_message raw = {.type = GROUP_MESSAGE_ANCESTRY, .header = (const uint8_t *)&leader, .header_bytes = sizeof leader};
+    const size_t bytes = sizeof leader - make_ancestry(input, &leader.ancestry);
+    const struct peers_message raw = {.type = GROUP_MESSAGE_ANCESTRY, .header = (const uint8_t *)&leader, .header_bytes = bytes};
     const enum status status = group_message(group, peer, &raw);
     CHECK(status == STATUS_OK || status == STATUS_INVALID || status == STATUS_REFUSED);
 }
@@ -300,9 +303,8 @@ static void make_statement(struct fuzz_input *input, struct peers_greeting *gree
     standing.configuration_index = near(input, standing.configuration_index);
     standing.age = near(input, standing.age);
     standing.sole_voter = (fuzz_byte(input) & 1) != 0 ? standing.raft_id : 0;
-    make_ancestry(input, &standing.ancestry);
-    memcpy(greeting->statement, &standing, sizeof standing);
-    greeting->statement_bytes = sizeof standing;
+    greeting->statement_bytes = sizeof standing - make_ancestry(input, &standing.ancestry);
+    memcpy(greeting->statement, &standing, greeting->statement_bytes);
 }
 
 static void greet(struct fuzz_input *input, unsigned peer)

@@ -193,6 +193,21 @@ static void test_standing_disk_stays_until_the_leader_has_its_commits(void **sta
     assert_true(standing_may_give_up(&grown, &leader));
 }
 
+static void test_standing_is_read_without_unused_spans_but_not_if_it_is_cut(void **state)
+{
+    (void)state;
+    const struct standing sent[2] = {grown};
+    const size_t bytes = sizeof grown - ancestry_unused_bytes(&grown.ancestry);
+    struct standing taken;
+    assert_true(bytes < 256);
+    assert_true(standing_read(&taken, sent, bytes));
+    assert_memory_equal(&taken, &grown, bytes);
+    assert_true(standing_read(&taken, sent, sizeof sent));
+    for (size_t cut = 0; cut < bytes; cut++) {
+        assert_false(standing_read(&taken, sent, cut));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +226,8 @@ int main(void)
         cmocka_unit_test_setup(test_standing_spare_of_an_old_copy_keeps_its_commits, set_up),
         cmocka_unit_test_setup(test_standing_sole_voter_is_not_older_than_its_spare, set_up),
         cmocka_unit_test_setup(test_standing_disk_stays_until_the_leader_has_its_commits, set_up),
+        cmocka_unit_test_setup(test_standing_is_read_without_unused_spans_but_not_if_it_is_cut,
+                               set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
