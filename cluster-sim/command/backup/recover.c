@@ -83,12 +83,14 @@ static struct heard find_heard(const struct cluster *cluster)
     return (struct heard){0};
 }
 
-/* A link briefly outlives its peer, and an election may be in progress. */
+/* A link briefly outlives its peer, a leader its majority, and an election may be in progress. */
 static bool may_change(const struct cluster *cluster)
 {
-    bool may_elect = status.leader == 0 && !status.world_answers &&
-                     node_set_is_majority(find_able(cluster), status_voters(cluster, &status));
-    return may_elect || find_heard(cluster).node != 0;
+    const bool has_majority =
+        node_set_is_majority(find_able(cluster), status_voters(cluster, &status));
+    const bool may_elect = status.leader == 0 && !status.world_answers && has_majority;
+    const bool may_step_down = status.leader != 0 && !has_majority && chosen == 0;
+    return may_elect || may_step_down || find_heard(cluster).node != 0;
 }
 
 static void look(const struct cluster *cluster)

@@ -203,6 +203,19 @@ class Recover(TestCase):
 
 
 @slow
+class LeaderLeftAlone(TestCase):
+    def test_recover_waits_until_the_survivor_has_noticed(self):
+        lost = self.cluster(nodes=3, system="small", heartbeat=100, election_timeout=3000)
+        lost.wait_ok()
+        survivor = lost.wait_host()
+        for node in {1, 2, 3} - {survivor}:
+            lost.kill(node)
+            lost.lose_disk(node)
+        self.assertExit(lost.try_command("recover", "--yes"), OK, f"node {survivor} is the source")
+        lost.wait_ok()
+
+
+@slow
 class TwoOfFive(TestCase):
     def test_the_one_that_knows_most_goes_on(self):
         cluster = self.cluster(nodes=5, **SMALL)
