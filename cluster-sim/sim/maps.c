@@ -57,6 +57,21 @@ static const struct opened *open_node(const struct sim_node *node, uint32_t leve
     return opened;
 }
 
+/* A map node that a damaged disk has lost reaches its peer as a placeholder, which is sealed for
+ * level 0 (replicate/store/store_compare.c). From then on that peer's disk has damage too. */
+static bool inherits_damage(const struct sim_node *node, uint32_t index,
+                            const struct disk_block_reference *at)
+{
+    bool has_source = false;
+    FOR_EACH_NODE (i, sim_members(node->sim)) {
+        has_source |= node->sim->nodes[i].disk.harmed;
+    }
+    const struct seal_context nowhere = seal_context_map_node(WORLD_NUMBER, 0, index);
+    return has_source &&
+           seal_verify_body(&node->node->keys, &nowhere, at->nonce, cipher_of(node, at->slot),
+                            SIM_PAGE_BYTES, at->tag) == STATUS_OK;
+}
+
 struct walk {
     struct sim_node *node;
     uint32_t cursor;
@@ -79,6 +94,7 @@ static bool walk_node(const struct walk *walk, uint32_t level, uint32_t index,
     }
     const struct opened *opened = open_node(walk->node, level, index, *at);
     if (opened == NULL) {
+        walk->node->disk.harmed |= inherits_damage(walk->node, index, at);
         return false;
     }
     bool verifies = true;

@@ -287,6 +287,20 @@ void sim_moments_start(struct sim *sim)
 
 /* -- in the end -- */
 
+/* Named and undo points may exceed the limit of a disk that has them. A node whose own disk has no
+ * room for another image beside its headroom then cannot fetch them all. */
+static bool is_crowded_out(const struct sim_node *node)
+{
+    bool exceeds_limit = false;
+    FOR_EACH_NODE (i, sim_members(node->sim)) {
+        const struct sim_node *other = &node->sim->nodes[i];
+        exceeds_limit |= sim_serving(other) && store_moments_slots(other->node->store) >
+                                                   store_moments_slots_max(other->node->store);
+    }
+    const struct store *store = node->node->store;
+    return exceeds_limit && store_free_slots(store) < 2 * store_headroom_slots(store);
+}
+
 bool sim_lacks_moments(const struct sim_node *node)
 {
     const struct moment_list *list = &node->node->keeper.list;
@@ -294,7 +308,7 @@ bool sim_lacks_moments(const struct sim_node *node)
         const uint32_t number = list->moments[row].number;
         if (!store_moment_held(node->node->store, number) &&
             keeper_holders(node->node, number) > 0) {
-            return true;
+            return !is_crowded_out(node);
         }
     }
     return false;
