@@ -39,6 +39,9 @@ static enum status begin(struct store *store, enum store_job job,
 enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
                                 const struct store_outlines *outlines)
 {
+    if (upkeep_awaits_survey(store)) { /* each install that finds no room would set it back */
+        return STATUS_BUSY;
+    }
     const enum status status = begin(store, JOB_INSTALL, checkpoint, outlines);
     if (status == STATUS_OK) {
         store->past.next_list = store->past.told;

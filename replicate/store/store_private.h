@@ -440,6 +440,8 @@ MUST_CHECK enum status tally_step(struct store *store, struct tally *tally,
 bool upkeep_allows_commit(const struct store *store);
 /* Will slots become free without the loss of a restore point? Begins what is needed for that. */
 bool upkeep_makes_room(struct store *store);
+/* Is a survey needed now, which will begin if the store stays idle? */
+bool upkeep_awaits_survey(const struct store *store);
 
 /* --- store_discard.c --- */
 /* Is one of `count` slots from `slot` on being discarded? */

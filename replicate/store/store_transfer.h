@@ -58,8 +58,8 @@ MUST_CHECK enum status store_pinned_page(struct store *store, uint32_t page, uin
 /* --- Receiving from a peer --- */
 
 /* Begin an install. `outlines` is copied, and used until the install ends or is cut short.
- * BUSY: the store is not idle. INVALID: a field is out of range. UNSUPPORTED: the world is larger
- * than this node's. IO_ERROR: the disk failed before. */
+ * BUSY: the store is not idle, or first looks for leaked slots. INVALID: a field is out of range.
+ * UNSUPPORTED: the world is larger than this node's. IO_ERROR: the disk failed before. */
 MUST_CHECK enum status store_install_begin(struct store *store, const struct checkpoint *checkpoint,
                                            const struct store_outlines *outlines);
 /* A bounded amount of work. OK: there is more. EMPTY: it has ended, and store_checkpoint is the new

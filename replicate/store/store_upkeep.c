@@ -216,6 +216,12 @@ bool upkeep_makes_room(struct store *store)
     return store->upkeep.survey_wanted || store->upkeep.commit_wanted;
 }
 
+bool upkeep_awaits_survey(const struct store *store)
+{
+    return store->upkeep.survey_wanted && store->ledger.leaks && !repairs_list_nodes(store) &&
+           !store->failed && store_broken(store) == NULL;
+}
+
 /* --- Steps --- */
 
 static enum chore next_chore(const struct store *store)
