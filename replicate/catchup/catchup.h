@@ -49,8 +49,9 @@ struct catchup_config {
     void (*installed)(void *context, const struct group_snapshot *snapshot);
     /* Receiver: the world has more memory than this node has for it. Called from catchup_tick. */
     void (*lacks_memory)(void *context);
-    /* Receiver: the disk cannot hold the leader's checkpoint beside all that it has. May be NULL. */
-    void (*lacks_room)(void *context);
+    /* Receiver: the disk cannot hold the restore point `number` beside all that it has, or, if that
+     * is 0, the leader's checkpoint. May be NULL. */
+    void (*lacks_room)(void *context, uint32_t number);
     /* Giver: a page of the checkpoint can be given neither from the disk nor from memory; the next checkpoint has it anew. */
     void (*want_checkpoint)(void *context);
     /* Giver: what the world does meanwhile. NULL: nothing. */

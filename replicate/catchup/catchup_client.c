@@ -490,13 +490,14 @@ static void give_up(struct catchup *catchup, enum catchup_outcome outcome)
     cut_short(catchup);
 }
 
-/* The checkpoint is offered again. */
-static void make_room(struct catchup *catchup)
+/* A checkpoint (`number` 0) is offered again. Nothing is given up for a restore point. */
+static void make_room(struct catchup *catchup, uint32_t number)
 {
-    if (store_pinned(catchup->config.store) != NULL) {
+    struct store *store = catchup->config.store;
+    if (number == 0 && store_pinned(store) != NULL) {
         catchup_yield_pin(catchup);
-    } else if (!store_reclaim(catchup->config.store) && catchup->config.lacks_room != NULL) {
-        catchup->config.lacks_room(catchup->config.context);
+    } else if ((number != 0 || !store_reclaim(store)) && catchup->config.lacks_room != NULL) {
+        catchup->config.lacks_room(catchup->config.context, number);
     }
 }
 
@@ -546,9 +547,10 @@ static void pull_step(struct catchup *catchup, uint64_t now)
                     "catch-up: the %s of epoch %llu cannot be taken: %s",
                     pull->moment == 0 ? "checkpoint" : "moment", (unsigned long long)pull->epoch,
                     status_sentence(status));
+        const uint32_t number = pull->moment;
         end_pull(catchup, CATCHUP_FAILED);
-        if (status == STATUS_NO_SPACE && pull->moment == 0) {
-            make_room(catchup);
+        if (status == STATUS_NO_SPACE) {
+            make_room(catchup, number);
         }
     } else if (pull->from != 0 && !pull->is_cut_short) {
         ask(catchup, now);

@@ -121,9 +121,11 @@ static void lacks_memory(void *context)
     node_lacks_memory(context);
 }
 
-static void lacks_room(void *context)
+static void lacks_room(void *context, uint32_t number)
 {
-    if (!keeper_sacrifice(context, MOMENT_RANK_NAMED)) {
+    if (number != 0) {
+        keeper_fetch_lacks_room(context, number);
+    } else if (!keeper_sacrifice(context, MOMENT_RANK_NAMED)) {
         node_await_rejoin(context,
                           "page store: no room for the leader's checkpoint beside its own");
     }

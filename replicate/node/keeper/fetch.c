@@ -3,7 +3,7 @@
  * It fetches one at a time, while its store is idle: the target of a rewind, else the newest.
  *
  *   the last request           the next one
- *   brought pages              the first offer, at once
+ *   brought pages that fit     the first offer, at once
  *   yielded to other work      the same offer, MOMENTS_RESUME_MS after the last request
  *   failed or has no answer    the next offer, after MOMENTS_ASK_MS, doubled for each round
  *
@@ -91,6 +91,14 @@ static bool store_is_free(const struct node *node)
     return !catchup_receiving(node->catchup) && !node->filling && !node->checkpoint_wanted &&
            !node->keeper.waits && !node->keeper.holds && node->keep_until_ns == 0 &&
            store_idle(node->store);
+}
+
+void keeper_fetch_lacks_room(struct node *node, uint32_t number)
+{
+    struct catchup_facts facts;
+    catchup_facts(node->catchup, &facts);
+    node->keeper.fetch.brought = facts.pages_received + facts.moments;
+    keeper_target_lacks_room(node, number);
 }
 
 void keeper_fetch_tick(struct node *node)

@@ -146,6 +146,8 @@ uint64_t keeper_deadline_ns(const struct node *node);
  * Otherwise it is refused, or has failed since the last call, and *reason says why. */
 MUST_CHECK enum status keeper_ask(struct node *node, const struct keeper_request *request,
                                   const char **reason);
+/* This disk has no room to fetch the restore point. A rewind that waits for it here fails. */
+void keeper_target_lacks_room(struct node *node, uint32_t number);
 /* The time between scheduled restore points. */
 uint64_t keeper_every_ms(const struct keeper *keeper);
 void keeper_leader_tick(struct node *node);
@@ -200,6 +202,8 @@ MUST_CHECK enum status keeper_message(struct node *node, unsigned peer,
 /* -- fetch.c -- */
 /* Ask a peer for an image that this disk lacks, if that is due. */
 void keeper_fetch_tick(struct node *node);
+/* The fetch of the restore point has ended for lack of room on this disk. */
+void keeper_fetch_lacks_room(struct node *node, uint32_t number);
 /* A peer has other images now, so earlier failures do not delay the next request. */
 void keeper_fetch_offers_changed(struct node *node);
 

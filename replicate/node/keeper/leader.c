@@ -280,6 +280,15 @@ static void check_step(struct node *node)
     }
 }
 
+void keeper_target_lacks_room(struct node *node, uint32_t number)
+{
+    const struct keeper_request *request = &node->keeper.request;
+    if (request->kind == REQUEST_REWIND && request->number == number) {
+        fail(node, STATUS_NO_SPACE,
+             "the leader's disk is too full to fetch this restore point from another node");
+    }
+}
+
 static void back_step(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
