@@ -201,11 +201,29 @@ static bool hand_over(struct node *node, unsigned target, enum log_level level, 
     return true;
 }
 
+/* After an election or a rewind, a leader needs its disk to resume the world. Until then there is
+ * nothing to drain, so it only passes the leadership on. */
+static void leave_to_another(struct node *node)
+{
+    const bool is_stuck = node->leading && node->disk_health == DISK_HEALTH_SILENT;
+    const unsigned target = is_stuck ? node_best_target(node) : 0;
+    if (target != 0 && group_transfer(node->group, target) == STATUS_OK) {
+        node_event(node, LOG_WARNING, EVENT_MOVE,
+                   "node %u leaves the world to node %u, which has a healthy disk",
+                   (unsigned)node->boot->node_number, target);
+        node->placement.retry_ns = node_now_ns(node) + RETRY_MS * MS_NS;
+    }
+}
+
 void node_placement_review(struct node *node)
 {
     struct node_placement *placement = &node->placement;
     const uint64_t now_ns = node_now_ns(node);
-    if (!world_hosting(node->world) || now_ns < placement->retry_ns) {
+    if (now_ns < placement->retry_ns) {
+        return;
+    }
+    if (!world_hosting(node->world)) {
+        leave_to_another(node);
         return;
     }
     const unsigned best = node_best_target(node), successor = group_successor(node->group);
