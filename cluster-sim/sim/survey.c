@@ -221,7 +221,7 @@ void sim_survey_write(struct sim_node *node, const struct block_request *request
     if (request->offset < node->disk.created.store_offset || node->disk.lying) {
         return;
     }
-    if (survey->guarded_checksum != node->disk.durable.checksum) {
+    if (survey->guard_number == 0 || survey->guarded_checksum != node->disk.durable.checksum) {
         guard(node, &node->disk.durable);
     }
     const uint64_t first_offset = store_slot_offset(node->node->store, 1);
