@@ -457,6 +457,14 @@ static void fail_over(struct sim *sim)
     sim_crash(sim_host(sim), SIM_SECOND);
 }
 
+/* A rewind costs what has changed since its restore point. So the clients, whose random requests
+ * differ between the two worlds, send none from here on. */
+static void keep_and_rest(struct sim *sim)
+{
+    sim->quiet = true;
+    keep_restore_point(sim);
+}
+
 static void rewind_world(struct sim *sim)
 {
     const struct moment_list *list = &sim_host(sim)->node->keeper.list;
@@ -474,7 +482,7 @@ static const struct {
     void (*begin)(struct sim *sim);
 } operations[] = {
     {"start", cut_power},           {"failover", fail_over},
-    {"checkpoint", checkpoint_all}, {"restore point", keep_restore_point},
+    {"checkpoint", checkpoint_all}, {"restore point", keep_and_rest},
     {"rewind", rewind_world},
 };
 
@@ -514,6 +522,8 @@ static void measure(struct sim *sim, struct cost costs[OPERATIONS])
         wait_until(sim, is_at_rest, operations[i].name);
         costs[i] = cost_since(sim, before);
     }
+    sim->quiet = false;
+    sim_clients_rouse(sim, 100);
 }
 
 static void prepare_small(struct sim *sim)
