@@ -294,8 +294,8 @@ static bool is_crowded_out(const struct sim_node *node)
     bool exceeds_limit = false;
     FOR_EACH_NODE (i, sim_members(node->sim)) {
         const struct sim_node *other = &node->sim->nodes[i];
-        exceeds_limit |= sim_serving(other) && store_moments_slots(other->node->store) >
-                                                   store_moments_slots_max(other->node->store);
+        exceeds_limit |= sim_serving(other) && store_points_slots(other->node->store) >
+                                                   store_points_slots_max(other->node->store);
     }
     const struct store *store = node->node->store;
     return exceeds_limit && store_free_slots(store) < 2 * store_headroom_slots(store);

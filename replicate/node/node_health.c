@@ -19,7 +19,7 @@ enum {
 static void check_store(struct node *node)
 {
     const struct moment_list *list = store_moments(node->store);
-    const unsigned self = node->boot->node_number, room = store_moments_slots_max(node->store);
+    const unsigned self = node->boot->node_number, room = store_points_slots_max(node->store);
     unsigned kept = 0;
     for (uint32_t row = 0; row < list->count; row++) {
         if (list->moments[row].kind != MOMENT_SCHEDULED) {

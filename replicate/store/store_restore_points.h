@@ -49,8 +49,8 @@ bool store_checkpoint_fits(struct store *store, const struct image *image, uint3
 uint32_t store_headroom_slots(const struct store *store);
 /* The slots that only restore points use, and their limit: all that neither the checkpoint nor its
  * headroom needs. */
-uint32_t store_moments_slots(const struct store *store);
-uint32_t store_moments_slots_max(const struct store *store);
+uint32_t store_points_slots(const struct store *store);
+uint32_t store_points_slots_max(const struct store *store);
 /* The slots that it shares with neither the checkpoint nor the next one, as upkeep measured. */
 uint32_t store_moment_slots(const struct store *store, uint32_t number);
 

@@ -127,7 +127,7 @@ uint32_t store_headroom_slots(const struct store *store)
     return rewritten < most ? rewritten : most;
 }
 
-uint32_t store_moments_slots_max(const struct store *store)
+uint32_t store_points_slots_max(const struct store *store)
 {
     const struct totals *current = &store->current.totals;
     const uint32_t needed = current->pages + current->nodes + store_headroom_slots(store) +

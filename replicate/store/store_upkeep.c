@@ -149,7 +149,7 @@ static enum status measure_step(struct store *store)
     return STATUS_OK;
 }
 
-uint32_t store_moments_slots(const struct store *store)
+uint32_t store_points_slots(const struct store *store)
 {
     return store->past.slots;
 }

@@ -190,8 +190,7 @@ static void drop_step(struct node *node)
         return;
     }
     if (keeper->request.kind == REQUEST_TRIM) {
-        const bool is_short =
-            store_moments_slots(node->store) > store_moments_slots_max(node->store);
+        const bool is_short = store_points_slots(node->store) > store_points_slots_max(node->store);
         keeper_trim(node, list);
         list->short_ms = is_short ? time_of(node).wall_ns / MS : list->short_ms;
     } else if (keeper->request.number != 0) {

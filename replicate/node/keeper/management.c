@@ -57,9 +57,8 @@ static void command_list(const struct node *node, const struct node_answer *answ
     node_say(answer,
              "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
              "counting %d every_min %u keep_min %u damaged_rows %llu",
-             (unsigned)keeper->list.count,
-             (ull)store_moments_slots(node->store) * STORE_BLOCK_BYTES,
-             (ull)store_moments_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
+             (unsigned)keeper->list.count, (ull)store_points_slots(node->store) * STORE_BLOCK_BYTES,
+             (ull)store_points_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
              (ull)keeper_every_ms(keeper), disk_format(node), keeper_older_node(node),
              keeper_counts(node) ? 1 : 0, (unsigned)retention.every_minutes,
              (unsigned)retention.keep_minutes, (ull)damaged_rows);

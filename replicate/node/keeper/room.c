@@ -94,8 +94,8 @@ enum status keeper_find_room(struct node *node, enum moment_kind kind)
 void keeper_trim(const struct node *node, struct moment_list *list)
 {
     const struct restore_point_uses uses = keeper_uses(node);
-    const uint32_t slots_max = store_moments_slots_max(node->store);
-    uint32_t slots = store_moments_slots(node->store);
+    const uint32_t slots_max = store_points_slots_max(node->store);
+    uint32_t slots = store_points_slots(node->store);
     for (uint32_t row = 0; row + 1 < list->count;) {
         const struct moment *moment = &list->moments[row];
         if (moment_rank(moment, &uses) != MOMENT_RANK_SCHEDULED ||
@@ -114,7 +114,7 @@ static unsigned worth_of(const struct node *node, const struct moment *moment,
                          enum moment_rank rank)
 {
     const bool is_small = store_moment_slots(node->store, moment->number) <
-                          store_moments_slots(node->store) / (2 * MOMENTS_MAX);
+                          store_points_slots(node->store) / (2 * MOMENTS_MAX);
     return 2 * (unsigned)rank + (rank >= MOMENT_RANK_UNDO && is_small);
 }
 

@@ -442,8 +442,8 @@ static void test_blank_disk_gets_all_moments_and_no_more_room_is_taken(void **st
     nodes_power_on(node);
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
     assert_int_equal(node->node->keeper.list.count, 4);
-    assert_int_equal(store_moments_slots(node->node->store),
-                     store_moments_slots(nodes_host(nodes)->node->store));
+    assert_int_equal(store_points_slots(node->node->store),
+                     store_points_slots(nodes_host(nodes)->node->store));
     nodes_power_cut(nodes_host(nodes));
     (void)go_back(first);
     assert_all_count(counts[0]);
@@ -679,7 +679,7 @@ static void test_nothing_is_dropped_while_a_third_of_the_disk_is_free(void **sta
         (void)fill_and_keep(900, i % 2 == 0 ? "-" : "+");
     }
     settle();
-    assert_true(store_moments_slots(node->store) > 12032 / 2);
+    assert_true(store_points_slots(node->store) > 12032 / 2);
     assert_int_equal(node->keeper.list.count, 8);
     assert_true(all_hold_all(nodes));
     assert_says(ask(nodes_host(nodes), "moments"), "short_ms 0 ");
@@ -696,7 +696,7 @@ static void test_oldest_scheduled_moments_go_for_room_with_an_event(void **state
         (void)fill_and_keep(1100, "+");
     }
     settle();
-    assert_true(store_moments_slots(node->store) <= store_moments_slots_max(node->store));
+    assert_true(store_points_slots(node->store) <= store_points_slots_max(node->store));
     assert_true(is_held(named) && is_held(undo) && is_held(oldest + 1));
     assert_null(restore_point_in(&node->keeper.list, oldest));
     assert_event("(scheduled) is dropped: the disks are nearly full", oldest);

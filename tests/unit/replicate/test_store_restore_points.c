@@ -86,7 +86,7 @@ static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void 
         /* Pages, leaves, root, record. */
         assert_int_equal(store_moment_slots(bench->store, first), 64 + 1 + 1 + 1);
         assert_int_equal(store_moment_slots(bench->store, second), 128 + 2 + 1 + 1);
-        assert_int_equal(store_moments_slots(bench->store), 67 + 132);
+        assert_int_equal(store_points_slots(bench->store), 67 + 132);
         bench_reboot(bench);
         assert_int_equal(bench_begin_checkpoint(bench), STATUS_BUSY);
         bench_settle(bench);
