@@ -42,7 +42,8 @@ class OldHosts(Site):
 
         self.power_on(a)
         self.power_on(b)
-        self.wait_advice("plant", "it is suspended", 2)
+        for node in 1, 2:
+            self.wait_advice("plant", f"node {node}: it is suspended")
         self.assertIn(f"as root on {a.address}: eidolon backup /var/lib/eidolon/",
                       self.eidolon("status", "plant").stdout)
         for options in (), ("--force",):
