@@ -24,14 +24,18 @@ class OldDisk(TestCase):
         cluster.execute("root.orders = ['first']")
         return cluster
 
-    def take_copy(self, cluster, node):
-        """As a hypervisor's snapshot of a running machine."""
-        pid = cluster.node(node)["pid"]
-        os.kill(pid, signal.SIGSTOP)
+    def take_copy(self, cluster, *nodes):
+        """As a hypervisor's snapshot of running machines. All stop together, so that no copy knows
+        another to be outdated."""
+        pids = [cluster.node(node)["pid"] for node in nodes]
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
         try:
-            copy(path_of(cluster, node), f"{self.copies}/{node}")
+            for node in nodes:
+                copy(path_of(cluster, node), f"{self.copies}/{node}")
         finally:
-            os.kill(pid, signal.SIGCONT)
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
 
     def start_copy(self, cluster, node):
         copy(f"{self.copies}/{node}", path_of(cluster, node))
@@ -110,8 +114,7 @@ class OldDisk(TestCase):
         leader = cluster.wait_host()
         other, intact = sorted({1, 2, 3} - {leader})
         cluster.command("history", "keep", "before")
-        for node in leader, other:
-            self.take_copy(cluster, node)
+        self.take_copy(cluster, leader, other)
         cluster.kill(other)
         self.order(cluster, "paid")
         self.order(cluster, "shipped")
