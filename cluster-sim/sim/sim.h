@@ -94,7 +94,7 @@ struct sim_disk {
     uint64_t *ever_written;          /* a bit for each block; the others are zero */
     uint64_t extent;                 /* no byte from here on was ever written, in `older` either */
     struct disk_superblock durable;  /* the newest that no power failure takes back */
-    bool harmed;                     /* it has rotted, lied or inherited damage since it was blank */
+    bool harmed;                     /* it has rotted, lied or inherited damage since blank */
     uint64_t rotten_at;              /* a byte of a stored page that has rotted; 0: none */
     uint8_t rotten_byte;             /* what it should be */
     uint64_t unreadable_at;          /* a byte whose sector gives EIO; 0: none */
