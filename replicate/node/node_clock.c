@@ -265,8 +265,8 @@ void node_clock_tick(struct node *node)
     clock->hosts = hosts;
     clock->from_host |= hosts;
     if (due) {
-        node_clock_tell_all(node);
         node_clock_steer(node);
+        node_clock_tell_all(node); /* a step reaches the peers before the epoch that has it */
         clock->tell_due_ns = node_now_ns(node) + (uint64_t)CLOCK_REPORT_MS * MS;
     }
 }

@@ -480,9 +480,8 @@ void world_host(struct world *world)
         world_try_birth(world);
     } else if (world->record.life == WORLD_LIFE_RUNNING ||
                world_record_is_suspended(&world->record)) {
-        world->clock_guessed = world->clock.world_ns == 0;
-        world_clock_resume(&world->clock, world->record.clock_ns, recorded_wall_ns(world),
-                           world->came_ns, now);
+        world->clock_guessed = !world_clock_resume(&world->clock, world->record.clock_ns,
+                                                   recorded_wall_ns(world), world->came_ns, now);
         if (world->record.life == WORLD_LIFE_RUNNING) {
             announce_resume(world, kind);
         } else if (begins_history(world)) {

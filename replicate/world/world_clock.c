@@ -29,13 +29,24 @@ void world_clock_set(struct world_clock *clock, uint64_t at_ns, uint64_t world_n
         .at_ns = at_ns, .world_ns = world_ns, .wall_ns = wall_ns, .epoch = epoch};
 }
 
+/* Has our monotonic clock counted an outage that these readings omit, as their source stepped its
+ * wall clock instead? Then adding our count to their wall clock would count it twice. If our wall
+ * clock is still far behind theirs, we have only missed that step. */
+static bool counted_omitted_outage(const struct world_clock *clock, uint64_t world_ns,
+                                   uint64_t wall_ns, uint64_t now_ns)
+{
+    const int64_t step_ns = (int64_t)CLOCK_STEP_MS * MS;
+    const int64_t world_passed_ns = (int64_t)(world_clock_at(clock, now_ns) - world_ns);
+    const int64_t wall_passed_ns = (int64_t)(world_clock_wall_at(clock, now_ns) - wall_ns);
+    return wall_passed_ns > -step_ns && world_passed_ns - step_ns > wall_passed_ns;
+}
+
 void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         const struct clock_span *age, bool from_host)
 {
-    int64_t passed_ns = 0;
-    if (clock->world_ns == 0) {
-        (void)clock_span_middle(age, &passed_ns);
-    } else {
+    /* An estimate that is too late would spread, and stay. The next note corrects an early one. */
+    int64_t passed_ns = age->least;
+    if (clock->world_ns != 0 && !counted_omitted_outage(clock, world_ns, wall_ns, age->at_ns)) {
         passed_ns = (int64_t)(world_clock_at(clock, age->at_ns) - world_ns);
         passed_ns = from_host && passed_ns > age->most ? age->most : passed_ns;
         passed_ns = passed_ns < age->least ? age->least : passed_ns;
@@ -44,17 +55,21 @@ void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t w
                     wall_ns + (uint64_t)passed_ns, clock->epoch);
 }
 
-void world_clock_resume(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
+bool world_clock_resume(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         uint64_t came_ns, uint64_t now_ns)
 {
-    const uint64_t world_now_ns =
-        later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns));
-    const uint64_t passed_ns = world_now_ns - world_ns;
+    const bool is_known =
+        clock->world_ns != 0 && !counted_omitted_outage(clock, world_ns, wall_ns, now_ns);
     const uint64_t known_ns = world_clock_wall_at(clock, now_ns);
+    const uint64_t estimate_ns =
+        is_known ? world_clock_at(clock, now_ns) : world_ns + (later(known_ns, wall_ns) - wall_ns);
+    const uint64_t world_now_ns = later(estimate_ns, world_ns + (now_ns - came_ns));
+    const uint64_t passed_ns = world_now_ns - world_ns;
     /* Later than slewing explains: it is unknown, or from before the wall clock was set forward. */
     const bool is_stale = known_ns < wall_ns + passed_ns - passed_ns / PPM * CLOCK_SLEW_PPM_MAX;
     world_clock_set(clock, now_ns, world_now_ns, is_stale ? wall_ns + passed_ns : known_ns,
                     clock->epoch);
+    return is_known;
 }
 
 uint64_t world_clock_set_since(const struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns)

@@ -42,7 +42,8 @@ uint64_t world_clock_at(const struct world_clock *clock, uint64_t now_ns);
 uint64_t world_clock_wall_at(const struct world_clock *clock, uint64_t now_ns);
 
 /* Merge a peer's readings, taken `age` ago. Our estimate stays unless it contradicts them. Only the
- * leader's readings can move it back, as another peer may have missed an outage. */
+ * leader's readings can move it back, as another peer may have missed an outage; unless that peer
+ * has stepped its wall clock for it. Without an estimate, the least possible age counts. */
 void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         const struct clock_span *age, bool from_host);
 
@@ -51,8 +52,9 @@ void world_clock_set(struct world_clock *clock, uint64_t at_ns, uint64_t world_n
                      uint64_t epoch);
 
 /* Resume from a record that was written at world_ns and wall_ns, and reached this node at came_ns.
- * Unknown clocks continue from there. */
-void world_clock_resume(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
+ * False: the outage is a guess. Unknown clocks continue from came_ns. If ours counted an outage
+ * that the record omits, only the wall clock tells the time since the record. */
+bool world_clock_resume(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         uint64_t came_ns, uint64_t now_ns);
 
 /* How far the wall clock was stepped since that record was written, or 0. The leader that stepped

@@ -255,7 +255,7 @@ DEFECTS = [
         '"reaches the gateway"', "NULL", "placement"),
     # -- time --
     own("outage_not_in_the_clock", "replicate/world/world_clock.c",
-        "later(world_clock_at(clock, now_ns), world_ns + (now_ns - came_ns))",
+        "later(estimate_ns, world_ns + (now_ns - came_ns))",
         "world_ns", "moves", "one-way"),
     own("one_hardware_clock_believed", "replicate/node/node_clock.c", "node_quorum(node), time->wall_ns",
         "1, time->wall_ns", "moves", "one-way"),

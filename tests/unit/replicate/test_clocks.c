@@ -172,12 +172,53 @@ static void test_a_node_that_missed_a_step_does_not_count_the_outage_twice(void 
     assert_int_equal(world_clock_steer(&clock, stepped + 3 * SECOND, 104 * SECOND), 0);
 }
 
+/* The others omitted an outage of 6 s, and wrote their readings 2 s ago. */
+static struct world_clock clock_that_ran_on(void)
+{
+    struct world_clock clock;
+    world_clock_set(&clock, 100 * SECOND, 15 * SECOND, REAL + 2 * SECOND, 0);
+    return clock;
+}
+
+static void test_a_node_that_ran_through_an_outage_resumes_at_the_right_time(void **state)
+{
+    (void)state;
+    struct world_clock clock = clock_that_ran_on();
+    assert_false(world_clock_resume(&clock, 7 * SECOND, REAL, 100 * SECOND, 100 * SECOND));
+    assert_int_equal(world_clock_at(&clock, 100 * SECOND), 9 * SECOND);
+    assert_int_equal(world_clock_wall_at(&clock, 100 * SECOND), REAL + 2 * SECOND);
+}
+
+static void test_a_node_that_ran_through_an_outage_follows_at_the_right_time(void **state)
+{
+    (void)state;
+    const struct clock_span age = {(int64_t)(2 * SECOND), CLOCK_MOST_UNKNOWN, 100 * SECOND};
+    for (unsigned from_host = 0; from_host <= 1; from_host++) {
+        struct world_clock clock = clock_that_ran_on();
+        world_clock_follow(&clock, 7 * SECOND, REAL, &age, from_host);
+        assert_int_equal(world_clock_at(&clock, 100 * SECOND), 9 * SECOND);
+        assert_int_equal(world_clock_wall_at(&clock, 100 * SECOND), REAL + 2 * SECOND);
+    }
+}
+
+static void test_a_first_note_of_uncertain_age_puts_no_clock_ahead(void **state)
+{
+    (void)state;
+    struct world_clock clock = {0};
+    const struct clock_span age = {0, (int64_t)(168 * MS), 100 * SECOND};
+    world_clock_follow(&clock, 7 * SECOND, REAL, &age, false);
+    assert_int_equal(world_clock_at(&clock, 100 * SECOND), 7 * SECOND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow,
                                set_up),
         cmocka_unit_test(test_a_node_that_missed_a_step_does_not_count_the_outage_twice),
+        cmocka_unit_test(test_a_node_that_ran_through_an_outage_resumes_at_the_right_time),
+        cmocka_unit_test(test_a_node_that_ran_through_an_outage_follows_at_the_right_time),
+        cmocka_unit_test(test_a_first_note_of_uncertain_age_puts_no_clock_ahead),
         cmocka_unit_test_setup(test_quick_notes_count_and_slow_ones_do_not, set_up),
         cmocka_unit_test_setup(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up),
         cmocka_unit_test_setup(test_notes_out_of_range_are_refused, set_up),
