@@ -135,6 +135,8 @@ enum {
     /* Deadlines, ms. They bound waits for something that normally takes a small part of it. */
     COMMAND_ENTRIES_BEHIND = 500,           /* of the log, not applied yet: only a node that reads its log has so many */
     COMMAND_STATUS_DEADLINE_MS = 1500,      /* for a node's answer: they share the host's processors */
+    COMMAND_STATUS_ELECTION_MS = 3000,      /* for linked nodes to elect, also on a busy host */
+    COMMAND_STATUS_ELECTION_POLL_MS = 20,
     COMMAND_WORLD_TELLS_S = 10,             /* for a world to tell of its nodes where no agent can: it may have to let ssh in first */
     COMMAND_ELECTION_WAIT_MS = 10000,       /* a command that needs the world waits so long for nodes that run to agree */
     COMMAND_RESET_DEADLINE_MS = 30000,

@@ -1,4 +1,4 @@
-/* What `status` makes of two nodes that each claim to lead a majority. */
+/* What `status` makes of two nodes that each claim to lead a majority, and of none. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "cluster-sim/command/nodes/status/judge.h"
+#include "cluster-sim/command/nodes/status/leaders.h"
 
 enum { FIRST = 0x2, ALL = 0xe };
 
@@ -115,6 +116,45 @@ static void test_leaders_deposed_one_is_no_copy_and_not_ok(void **state)
     assert_string_equal(status.nodes[1].reason, "it has not heard that node 2 leads since term 5");
 }
 
+/* Node 1 led, and is gone. */
+static int begin_election(void **state)
+{
+    (void)begin(state);
+    follow(2, 1, 5);
+    follow(3, 1, 5);
+    status.nodes[2].peers[3].link = status.nodes[3].peers[2].link = true;
+    return 0;
+}
+
+static void test_leaders_linked_majority_is_electing_until_one_leads(void **state)
+{
+    (void)state;
+    assert_true(status_is_electing(&cluster, &status));
+    strcpy(status.nodes[2].role, "leader");
+    assert_false(status_is_electing(&cluster, &status));
+}
+
+static void test_leaders_no_election_without_links_votes_or_answers(void **state)
+{
+    status.nodes[2].peers[3].link = status.nodes[3].peers[2].link = false;
+    assert_false(status_is_electing(&cluster, &status));
+    (void)begin_election(state);
+    status.nodes[3].voter = false;
+    assert_false(status_is_electing(&cluster, &status));
+    (void)begin_election(state);
+    status.nodes[3].answered = false;
+    assert_false(status_is_electing(&cluster, &status));
+}
+
+static void test_leaders_no_election_while_one_behind_a_silent_agent_is_heard(void **state)
+{
+    (void)state;
+    status.nodes[1].host_silent = true;
+    assert_false(status_is_electing(&cluster, &status));
+    status.nodes[2].majority = status.nodes[3].majority = false;
+    assert_true(status_is_electing(&cluster, &status));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +163,12 @@ int main(void)
         cmocka_unit_test_setup(test_leaders_old_majority_is_the_copy_after_a_shrink, begin),
         cmocka_unit_test_setup(test_leaders_silent_agent_does_not_depose_the_current_one, begin),
         cmocka_unit_test_setup(test_leaders_deposed_one_is_no_copy_and_not_ok, begin),
+        cmocka_unit_test_setup(test_leaders_linked_majority_is_electing_until_one_leads,
+                               begin_election),
+        cmocka_unit_test_setup(test_leaders_no_election_without_links_votes_or_answers,
+                               begin_election),
+        cmocka_unit_test_setup(test_leaders_no_election_while_one_behind_a_silent_agent_is_heard,
+                               begin_election),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

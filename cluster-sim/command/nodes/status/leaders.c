@@ -16,6 +16,29 @@ node_set status_leader_claims(const struct cluster *cluster, const struct cluste
     return claims;
 }
 
+bool status_is_electing(const struct cluster *cluster, const struct cluster_status *status)
+{
+    if (status_leader_claims(cluster, status) != 0) {
+        return false;
+    }
+    const node_set voters = status_voters(cluster, status);
+    node_set able = 0, hearing = 0;
+    FOR_EACH_NODE (node, voters) {
+        const struct node_status *about = &status->nodes[node];
+        able |= about->answered && about->voter ? node_set_of(node) : 0;
+    }
+    FOR_EACH_NODE (node, able) {
+        const struct node_status *about = &status->nodes[node];
+        FOR_EACH_NODE (peer, voters) {
+            if (about->majority && about->leader == peer && status->nodes[peer].host_silent) {
+                return false; /* it has a leader, which cannot be asked */
+            }
+            hearing |= about->peers[peer].link && node_set_has(able, peer) ? node_set_of(node) : 0;
+        }
+    }
+    return node_set_is_majority(hearing, voters);
+}
+
 /* Including `leader`. If a node's agent is silent, the leader's link has to speak for it. */
 static node_set find_followers(const struct cluster *cluster, const struct cluster_status *status,
                                unsigned leader)

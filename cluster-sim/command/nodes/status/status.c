@@ -433,6 +433,12 @@ static void ask_all(const struct cluster *cluster, struct cluster_status *status
 void status_collect(const struct cluster *cluster, struct cluster_status *status)
 {
     ask_all(cluster, status);
+    /* An election is no loss of the quorum, unless it does not end. */
+    const uint64_t deadline_ms = clock_ms() + COMMAND_STATUS_ELECTION_MS;
+    while (status_is_electing(cluster, status) && clock_ms() < deadline_ms) {
+        sleep_ms(COMMAND_STATUS_ELECTION_POLL_MS);
+        ask_all(cluster, status);
+    }
     /* The answers may be from before and after an election. Later ones are all from after it. */
     if (node_set_count(status_leader_claims(cluster, status)) > 1) {
         ask_all(cluster, status);
