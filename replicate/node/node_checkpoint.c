@@ -33,7 +33,7 @@ enum status node_checkpoint_begin(struct node *node, struct checkpoint *checkpoi
 
 static bool yield_pin(struct node *node)
 {
-    if (store_pinned(node->store) == NULL) {
+    if (!store_pin_takes_room(node->store)) {
         return false;
     }
     catchup_yield_pin(node->catchup);

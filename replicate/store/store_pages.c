@@ -220,6 +220,11 @@ const struct checkpoint *store_pinned(const struct store *store)
     return store->has_pin ? &store->pinned_checkpoint : NULL;
 }
 
+bool store_pin_takes_room(const struct store *store)
+{
+    return store->has_pin && store->pin.tree.root.slot != store->current.tree.root.slot;
+}
+
 uint32_t store_pinned_pages(const struct store *store)
 {
     return store->pin.totals.pages;

@@ -44,6 +44,8 @@ MUST_CHECK enum status store_manifest_outlines(struct store_manifest *manifest,
 void store_pin(struct store *store);
 void store_unpin(struct store *store);
 const struct checkpoint *store_pinned(const struct store *store); /* NULL: none */
+/* Could unpinning free a slot? Not while the pinned image is the current checkpoint. */
+bool store_pin_takes_room(const struct store *store);
 /* How many of its pages are not zeros. */
 uint32_t store_pinned_pages(const struct store *store);
 /* Its pages; all are zeros without a pin. `clear` is NULL. */

@@ -117,8 +117,7 @@ static void count_past(struct store *store)
     const uint32_t root = store->current.tree.root.slot;
     /* Other holders would count as the past, and make the leader drop restore points. */
     const bool is_exact = store->part.tree.levels == 0 && !store->ledger.leaks &&
-                          store->base.tree.root.slot == root &&
-                          (!store->has_pin || store->pin.tree.root.slot == root);
+                          store->base.tree.root.slot == root && !store_pin_takes_room(store);
     store->past.slots = is_exact || slots < measured ? slots : measured;
 }
 
@@ -306,7 +305,8 @@ void store_upkeep_step(struct store *store)
     for (uint32_t count = 0; count < STEP_VISITS && status == STATUS_OK; count++) {
         status = do_chore(store);
     }
-    const bool hurries = store->hurry || store->ledger.state != LEDGER_READY;
+    const bool hurries =
+        store->hurry || store->ledger.state != LEDGER_READY || upkeep_awaits_survey(store);
     pace_note(store, &store->upkeep.pace, begun_ns, hurries ? STORE_PACE_HURRY : STORE_PACE,
               status);
 }

@@ -738,6 +738,32 @@ static void test_name_is_refused_rather_than_another_one_lost(void **state)
     (void)keep("more");
 }
 
+static bool leader_gives_checkpoint(const struct nodes *all)
+{
+    (void)all;
+    return store_pinned(nodes_host(nodes)->node->store) != NULL;
+}
+
+static void test_name_without_room_does_not_interrupt_a_rebuild(void **state)
+{
+    (void)state;
+    (void)rest();
+    for (uint8_t i = 0; i < 7; i++) {
+        (void)fill_and_keep(1400, (const char[]){(char)('a' + i), 0});
+    }
+    fill_pages(1400, 0xff);
+    (void)rest();
+    struct nodes_node *node = follower();
+    nodes_power_cut(node);
+    memset(node->fake.disk.current, 0, DISK_LOG_OFFSET);
+    memset(node->fake.disk.durable, 0, DISK_LOG_OFFSET);
+    nodes_power_on(node);
+    assert_true(nodes_run(nodes, TURNS, leader_gives_checkpoint));
+    assert_says(request("moments keep 1000 more"), "error NO_SPACE");
+    assert_false(nodes_said(nodes_host(nodes), "kept for a peer is given up"));
+    assert_true(nodes_run(nodes, TURNS, nodes_whole));
+}
+
 static void test_rewind_without_room_for_its_undo_is_refused(void **state)
 {
     (void)state;
@@ -1045,6 +1071,7 @@ int main(void)
         OF_ONE(test_oldest_scheduled_moments_go_for_room_with_an_event),
         OF_ONE(test_room_is_made_though_a_moment_is_always_due),
         OF_ONE(test_name_is_refused_rather_than_another_one_lost),
+        OF_THREE(test_name_without_room_does_not_interrupt_a_rebuild),
         OF_ONE(test_rewind_without_room_for_its_undo_is_refused),
         OF_ONE(test_rewind_makes_room_but_not_with_its_target),
         OF_ONE(test_checkpoint_costs_scheduled_then_held_then_undo_then_named),
