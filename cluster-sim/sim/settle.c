@@ -139,6 +139,34 @@ static void await_slow_heartbeats(struct sim *sim)
     }
 }
 
+static uint64_t points_fetched(const struct sim *sim)
+{
+    uint64_t count = 0;
+    FOR_EACH_NODE (i, sim_members(sim)) {
+        struct catchup_facts facts = {0};
+        if (sim_serving(&sim->nodes[i])) {
+            catchup_facts(sim->nodes[i].node->catchup, &facts);
+        }
+        count += facts.moments;
+    }
+    return count;
+}
+
+/* Count the turns of IDLE_SECONDS. A node without room for all restore points still finds some that
+ * fit, at no known time; then the count begins again. */
+static void run_idle(struct sim *sim, struct position *before)
+{
+    uint64_t fetched;
+    const uint64_t limit_ns = sim->now_ns + UPKEEP_SECONDS * SIM_SECOND;
+    do {
+        fetched = points_fetched(sim);
+        FOR_EACH_NODE (i, sim_members(sim)) {
+            before[i].turns = sim->nodes[i].turns;
+        }
+        sim_run_until(sim, sim->now_ns + IDLE_SECONDS * SIM_SECOND);
+    } while (sim->failed == 0 && points_fetched(sim) != fetched && sim->now_ns < limit_ns);
+}
+
 void sim_check_quiet(struct sim *sim)
 {
     struct position before[SIM_NODES_MAX + 1];
@@ -167,10 +195,7 @@ void sim_check_quiet(struct sim *sim)
         return;
     }
     await_slow_heartbeats(sim);
-    FOR_EACH_NODE (i, sim_members(sim)) {
-        before[i].turns = sim->nodes[i].turns;
-    }
-    sim_run_until(sim, sim->now_ns + IDLE_SECONDS * SIM_SECOND);
+    run_idle(sim, before);
     FOR_EACH_NODE (i, sim->failed == 0 ? sim_members(sim) : 0) {
         struct position after = position_of(&sim->nodes[i]);
         if (after.epoch != before[i].epoch || after.last_index != before[i].last_index) {
