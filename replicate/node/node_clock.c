@@ -227,11 +227,13 @@ static void follow(struct node *node, unsigned peer)
         node_roster(node) != NULL ? group_voters(node->group) : node_members(node);
     const bool is_voter = node_set_has(voters, node->boot->node_number);
     const bool from_host = note->hosts && (peer == node_leader(node) || !is_voter);
-    const bool votes = node_set_has(voters, peer);
-    if (note->world_ns != 0 && (from_host || (votes && !node->clock.from_host))) {
+    /* A former leader still counts: its notes until then may all have been slow. */
+    const unsigned followed = node->clock.followed;
+    const bool counts = node_set_has(voters, peer) && (followed == 0 || followed == peer);
+    if (note->world_ns != 0 && (from_host || counts)) {
         const struct world_time told = {note->world_ns, note->wall_ns, note->epoch};
         world_follow_time(node->world, &told, &clocks->peers[peer].note_age, from_host);
-        node->clock.from_host = from_host;
+        node->clock.followed = from_host ? peer : followed;
         if (!world_hosting(node->world)) {
             node->clock.wall.state = (enum wall_state)note->wall_state;
         }
@@ -263,7 +265,7 @@ void node_clock_tick(struct node *node)
     bool due = in_turn || (hosts && !clock->hosts);
     clock->tells += in_turn && !clock->agreed; /* who has agreed waits no more */
     clock->hosts = hosts;
-    clock->from_host |= hosts;
+    clock->followed = hosts ? node->boot->node_number : clock->followed;
     if (due) {
         node_clock_steer(node);
         node_clock_tell_all(node); /* a step reaches the peers before the epoch that has it */

@@ -117,7 +117,7 @@ struct node_clock {
     enum machine_time_refusal server_refusal; /* what it said last */
     uint64_t read_due_ns, tell_due_ns;
     bool hosts;                       /* this node did, at the last tick */
-    bool from_host;                   /* what it knows of the world's clocks is a host's word */
+    unsigned followed;                /* the last leader whose clocks it took, or itself; 0: none */
     bool agreed;                      /* in this life most nodes were heard */
     uint32_t tells;                   /* of this node's clocks in their turn, before that */
 };
