@@ -119,6 +119,18 @@ bool bundle_node_is_known(unsigned node)
     return access(node_path(first, node, "first-disk"), F_OK) != 0;
 }
 
+bool bundle_replaces_disk(unsigned node)
+{
+    char path[NODE_PATH_BYTES];
+    FILE *first = fopen(node_path(path, node, "first-disk"), "re");
+    if (first == NULL) {
+        return false;
+    }
+    const bool is_blank = fgetc(first) == 0;
+    (void)fclose(first);
+    return is_blank;
+}
+
 /* With the last first disk goes the world for it. */
 static int remove_first_disk(const struct cluster *cluster, unsigned node)
 {

@@ -47,6 +47,9 @@ MUST_CHECK int bundle_write(const struct cluster *cluster, unsigned node, const 
 /* Was the node of a cluster on hosts ever seen? */
 MUST_CHECK bool bundle_node_is_known(unsigned node);
 
+/* Has `recover` left a blank first disk for this lost node? It replaces the disk of its host. */
+MUST_CHECK bool bundle_replaces_disk(unsigned node);
+
 /* Record that the node has run, so that no bundle creates its initial disk again. Cheap if already
  * done. A failure is reported, and the next call retries. */
 void bundle_node_was_seen(const struct cluster *cluster, unsigned node);

@@ -19,7 +19,6 @@
 #include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
 
@@ -193,17 +192,9 @@ static node_set select_nodes(const struct cluster *cluster, const struct argumen
     return nodes;
 }
 
-/* `recover` leaves a blank first disk for each lost node, which replaces that of its host. */
 static bool would_replace_disk(const struct cluster *cluster, unsigned node)
 {
-    char path[NODE_PATH_BYTES];
-    FILE *first = fopen(node_path(path, node, "first-disk"), "re");
-    if (first == NULL) {
-        return false;
-    }
-    const bool is_blank = fgetc(first) == 0;
-    (void)fclose(first);
-    return is_blank && status.nodes[node].host_silent &&
+    return status.nodes[node].host_silent && bundle_replaces_disk(node) &&
            host_check_content(cluster, node) == HOST_HAS_NODE;
 }
 

@@ -9,7 +9,8 @@
 /* Placeholders in a text of advice:
  *   @e  the command, as the user calls it      @n  the node          @h  its host
  *   @d  the cluster's directory                @r  why it is unhealthy
- *   @f  the location of the node's disk image  @w  the release that the node runs */
+ *   @f  the location of the node's disk image  @w  the release that the node runs
+ *   @p  the node's directory on its host */
 struct advice {
     const char *node;  /* what there is to say of the node */
     const char *first; /* what to do, or to try first; NULL: nothing */
@@ -120,6 +121,7 @@ static void write_file(const struct cluster *cluster, unsigned node, FILE *to)
 static void say(const struct cluster *cluster, const struct cluster_status *status, unsigned node,
                 const char *indent, const char *text, FILE *to)
 {
+    char directory[HOSTS_NODE_DIRECTORY_BYTES];
     fputs(indent, to);
     for (const char *at = text; *at != 0; at++) {
         if (*at != '@') {
@@ -141,6 +143,9 @@ static void say(const struct cluster *cluster, const struct cluster_status *stat
             break;
         case 'h':
             fputs(hosts_address_of(cluster->hosts.names[node - 1]), to);
+            break;
+        case 'p':
+            fputs(hosts_node_directory(cluster->id, node, directory), to);
             break;
         case 'f':
             if (node_is_bare_metal(&status->nodes[node])) {
@@ -203,13 +208,12 @@ static void advise_release(const struct cluster *cluster, const struct cluster_s
 void status_advise_suspended(const struct cluster *cluster, const struct cluster_status *status,
                              unsigned node, FILE *to)
 {
-    char directory[HOSTS_NODE_DIRECTORY_BYTES];
     const char *host = placement_host(cluster, node);
     const bool is_bare_metal = node_is_bare_metal(&status->nodes[node]);
     say(cluster, status, node, "  ", "node @n: @r; its disk may have changes that were lost", to);
     if (host != NULL && !is_bare_metal) {
-        fprintf(to, "    to save them, as root on %s: eidolon backup %s FILE\n",
-                hosts_address_of(host), hosts_node_directory(cluster->id, node, directory));
+        say(cluster, status, node, "    ", "to save them, as root on @h: eidolon backup @p FILE",
+            to);
     } else {
         say(cluster, status, node, "    ",
             "to save them, back up from a directory with the earlier keys (docs/backup.md)", to);
@@ -256,6 +260,12 @@ static void advise_node(const struct cluster *cluster, const struct cluster_stat
     say(cluster, status, node, "  ", advice->node, to);
     if (need == NEED_RELEASE) {
         advise_release(cluster, status, node, to);
+    }
+    if (status->nodes[node].is_replaced && !is_bare_metal) {
+        say(cluster, status, node, "    ",
+            "installing it erases its disk from before `recover`; if @h still has that, first "
+            "save it, as root there: eidolon backup @p FILE",
+            to);
     }
     if (advice->first != NULL) {
         say(cluster, status, node, "    ", advice->first, to);

@@ -39,6 +39,8 @@ class OldHosts(Site):
         self.shell("plant", "echo after >>/story")
         self.done("get", "plant", "/story", "early", "--at", "early")
         self.assertEqual((self.place / "early").read_text(), "before\n")
+        self.assertIn(f"if {a.address} still has that, first save it",
+                      self.eidolon("status", "plant").stdout)
 
         self.power_on(a)
         self.power_on(b)

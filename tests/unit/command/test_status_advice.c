@@ -17,7 +17,7 @@ struct node_case {
     const char *name;
     const char *disk, *reason; /* as include/management.h has them */
     const char *health;
-    bool down, silent, joining, filling, host_silent, never_seen;
+    bool down, silent, joining, filling, host_silent, never_seen, is_replaced;
 };
 
 static const struct node_case well = {.name = "well"};
@@ -40,8 +40,13 @@ static const struct node_case conditions[] = {
     {.name = "cut short", .disk = "small", .reason = "the disk has 1 MiB"},
     {.name = "no host", .down = true, .host_silent = true},
     {.name = "never seen", .down = true, .host_silent = true, .never_seen = true},
+    {.name = "recovered without",
+     .down = true,
+     .host_silent = true,
+     .never_seen = true,
+     .is_replaced = true},
 };
-enum { CONDITIONS = sizeof conditions / sizeof conditions[0], ON_ONE_MACHINE = CONDITIONS - 2 };
+enum { CONDITIONS = sizeof conditions / sizeof conditions[0], ON_ONE_MACHINE = CONDITIONS - 3 };
 
 struct bench {
     struct cluster cluster;
@@ -78,6 +83,7 @@ static void set(unsigned number, const struct node_case *condition)
         .answered = !condition->down && !condition->silent,
         .host_silent = condition->host_silent,
         .never_seen = condition->never_seen,
+        .is_replaced = condition->is_replaced,
         .voter = takes_part(condition),
         .release = RELEASE_TEXT,
         .term = 3,
@@ -226,6 +232,14 @@ static void test_status_advice_host_that_was_never_seen_is_to_be_deployed(void *
     assert_said(advice_for(3, true, "never seen"), "eidolon deploy plant c");
     assert_said(advice_for(3, true, "no host"), "systemctl status");
     assert_unsaid(bench.text, "deploy");
+}
+
+static void test_status_advice_disk_from_before_recover_is_saved_before_deploy(void **state)
+{
+    (void)state;
+    assert_unsaid(advice_for(3, true, "never seen"), "recover");
+    assert_said(advice_for(3, true, "recovered without"),
+                "first save it, as root there: eidolon backup /var/lib/eidolon/abcd0000-node3 ");
 }
 
 /* --- A cluster --- */
@@ -507,6 +521,7 @@ int main(void)
         cmocka_unit_test(test_status_advice_reading_node_has_no_slow_disk),
         cmocka_unit_test(test_status_advice_paths_are_those_of_the_host),
         cmocka_unit_test(test_status_advice_host_that_was_never_seen_is_to_be_deployed),
+        cmocka_unit_test(test_status_advice_disk_from_before_recover_is_saved_before_deploy),
         cmocka_unit_test(test_status_advice_directory_without_any_host_may_be_outdated),
         cmocka_unit_test(test_status_advice_before_the_first_deploy_is_to_deploy),
         cmocka_unit_test(test_status_advice_without_quorum_no_disk_is_slow),

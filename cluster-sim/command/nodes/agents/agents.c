@@ -132,6 +132,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
             about->pid = 0;
             about->machine = machine_kind_recall(node);
             about->never_seen = !bundle_node_is_known(node);
+            about->is_replaced = bundle_replaces_disk(node);
             text_copy(about->absence, sizeof about->absence, call->sentence);
             continue;
         }
@@ -191,6 +192,7 @@ void agents_unasked(const struct cluster *cluster, struct cluster_status *status
         about->host_silent = true;
         about->machine = machine_kind_recall(node);
         about->never_seen = !bundle_node_is_known(node);
+        about->is_replaced = bundle_replaces_disk(node);
         text_copy(about->absence, sizeof about->absence,
                   "its host was not asked, as the background process does not run here");
     }

@@ -98,6 +98,7 @@ struct node_status {
     bool host_silent;                        /* of a cluster on hosts: the agent did not answer, so no one knows whether QEMU runs */
     bool host_refuses;                       /* ... as its key or ours is not the expected one */
     bool never_seen;                         /* ... nor did any agent ever tell of the node */
+    bool is_replaced;                        /* ... since `recover` gave it a blank disk */
     bool stays_down;                         /* its agent was told to stop it */
     bool bundle_waits;                       /* on its host: `recover` or `world renew` has not finished */
     uint64_t bundle_left_mib;                /* that its built-in agent still has to copy */
