@@ -46,8 +46,8 @@ void *node_cores_dirty_bytes(struct node *node, uint64_t address)
 /* Unlike a move, this loses the open epoch, as a failover does. */
 static void hand_over(struct node *node)
 {
-    const unsigned target = node_takes_part(node) ? node_best_target(node) : 0;
-    if (target != 0 && group_give_way(node->group, target) == STATUS_OK) {
+    const unsigned target = node_takes_part(node) ? node_give_way(node) : 0;
+    if (target != 0) {
         node->cores.hand_over_ns = node->cores.late_ns + CORES_HAND_OVER_MS * NS_PER_MS;
         node_event(node, LOG_WARNING, EVENT_NODE,
                    "a processor core of node %u does not respond, so the world goes to node %u; "

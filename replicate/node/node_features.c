@@ -156,8 +156,8 @@ static void record_features(struct node *node)
 static void give_way(struct node *node)
 {
     node->features.give_way_ns = node_now_ns(node) + GIVE_WAY_MS * MS_NS;
-    const unsigned target = node_best_target(node);
-    if (target != 0 && group_give_way(node->group, target) == STATUS_OK) {
+    const unsigned target = node_give_way(node);
+    if (target != 0) {
         node_log(node, LOG_INFO, "this node offers the leadership to node %u", target);
     }
 }

@@ -144,6 +144,12 @@ static bool is_fit(const struct node *node, unsigned peer)
 
 /* --- Handing over --- */
 
+unsigned node_give_way(struct node *node)
+{
+    const unsigned target = node_best_target(node);
+    return target != 0 && group_give_way(node->group, target) == STATUS_OK ? target : 0;
+}
+
 void node_placement_choose(struct node *node)
 {
     node->placement.is_chosen = is_far(node, node_links_majority_ns(node));
@@ -205,9 +211,8 @@ static bool hand_over(struct node *node, unsigned target, enum log_level level, 
  * nothing to drain, so it only passes the leadership on. */
 static void leave_to_another(struct node *node)
 {
-    const bool is_stuck = node->leading && node->disk_health == DISK_HEALTH_SILENT;
-    const unsigned target = is_stuck ? node_best_target(node) : 0;
-    if (target != 0 && group_transfer(node->group, target) == STATUS_OK) {
+    const unsigned target = node->disk_health == DISK_HEALTH_SILENT ? node_give_way(node) : 0;
+    if (target != 0) {
         node_event(node, LOG_WARNING, EVENT_MOVE,
                    "node %u leaves the world to node %u, which has a healthy disk",
                    (unsigned)node->boot->node_number, target);

@@ -50,6 +50,10 @@ struct node_placement {
  * it is near a majority, it is preferred, its log is longest. 0: there is none. */
 unsigned node_best_target(const struct node *node);
 
+/* Pass the leadership to that voter without draining the world, also before this node has resumed
+ * it. Returns the voter; 0: there is none, this node does not lead, or a transfer is under way. */
+unsigned node_give_way(struct node *node);
+
 /* The owner moves the world here: the request `stay` of include/management.h. */
 void node_placement_choose(struct node *node);
 /* The roster prefers or avoids other nodes now, which overrules an earlier choice. */
