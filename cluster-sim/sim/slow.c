@@ -5,6 +5,8 @@
 #include "replicate/node/node_internal.h"
 
 enum { SLOW_FAILOVER_MS = 60000 }; /* split votes can repeat */
+/* The deadline ends with the handover. The target's election and first commit follow it. */
+enum { SLOW_MOVE_MS = 2 * NODE_MOVE_DEADLINE_MS };
 enum { UNMEASURED_CABLE_MS = 150 };
 
 static void fail_over(struct sim *sim)
@@ -66,7 +68,7 @@ void sim_slow_run(struct sim *sim)
         script_expect_moves(sim, 0, 10000, "a slow leader stays");
         if (sim->node_count > 1) {
             fail_over(sim);
-            script_move_to(script_next_to(script_leader(sim)), NODE_MOVE_DEADLINE_MS);
+            script_move_to(script_next_to(script_leader(sim)), SLOW_MOVE_MS);
             script_await_health(sim);
         }
         if (sim->node_count > 1 && sim->failed == 0) {
