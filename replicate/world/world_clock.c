@@ -44,12 +44,14 @@ static bool counted_omitted_outage(const struct world_clock *clock, uint64_t wor
 void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         const struct clock_span *age, bool from_host)
 {
-    /* An estimate that is too late would spread, and stay. The next note corrects an early one. */
-    int64_t passed_ns = age->least;
+    /* An estimate that is too late would spread, and stay; the next note corrects an early one. A
+     * fast counter overstates ages, which peers without a leader would add up in turn. */
+    const int64_t least_ns = from_host ? age->least : 0;
+    int64_t passed_ns = least_ns;
     if (clock->world_ns != 0 && !counted_omitted_outage(clock, world_ns, wall_ns, age->at_ns)) {
         passed_ns = (int64_t)(world_clock_at(clock, age->at_ns) - world_ns);
         passed_ns = from_host && passed_ns > age->most ? age->most : passed_ns;
-        passed_ns = passed_ns < age->least ? age->least : passed_ns;
+        passed_ns = passed_ns < least_ns ? least_ns : passed_ns;
     }
     world_clock_set(clock, age->at_ns, world_ns + (uint64_t)passed_ns,
                     wall_ns + (uint64_t)passed_ns, clock->epoch);

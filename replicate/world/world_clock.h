@@ -43,7 +43,7 @@ uint64_t world_clock_wall_at(const struct world_clock *clock, uint64_t now_ns);
 
 /* Merge a peer's readings, taken `age` ago. Our estimate stays unless it contradicts them. Only the
  * leader's readings can move it back, as another peer may have missed an outage; unless that peer
- * has stepped its wall clock for it. Without an estimate, the least possible age counts. */
+ * has stepped its wall clock for it. Only the leader's readings are advanced by their age. */
 void world_clock_follow(struct world_clock *clock, uint64_t world_ns, uint64_t wall_ns,
                         const struct clock_span *age, bool from_host);
 

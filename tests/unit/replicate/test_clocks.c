@@ -192,13 +192,25 @@ static void test_a_node_that_ran_through_an_outage_resumes_at_the_right_time(voi
 static void test_a_node_that_ran_through_an_outage_follows_at_the_right_time(void **state)
 {
     (void)state;
-    const struct clock_span age = {(int64_t)(2 * SECOND), CLOCK_MOST_UNKNOWN, 100 * SECOND};
+    const struct clock_span age = {0, CLOCK_MOST_UNKNOWN, 100 * SECOND};
     for (unsigned from_host = 0; from_host <= 1; from_host++) {
         struct world_clock clock = clock_that_ran_on();
-        world_clock_follow(&clock, 7 * SECOND, REAL, &age, from_host);
+        world_clock_follow(&clock, 9 * SECOND, REAL + 2 * SECOND, &age, from_host);
         assert_int_equal(world_clock_at(&clock, 100 * SECOND), 9 * SECOND);
         assert_int_equal(world_clock_wall_at(&clock, 100 * SECOND), REAL + 2 * SECOND);
     }
+}
+
+static void test_peers_without_a_leader_do_not_drive_each_other_ahead(void **state)
+{
+    (void)state;
+    struct world_clock one, other;
+    const struct clock_span overstated = {(int64_t)(30 * MS), (int64_t)(32 * MS), 100 * SECOND};
+    world_clock_set(&one, 100 * SECOND, 7 * SECOND, REAL, 0);
+    other = one;
+    world_clock_follow(&one, other.world_ns, other.wall_ns, &overstated, false);
+    world_clock_follow(&other, one.world_ns, one.wall_ns, &overstated, false);
+    assert_int_equal(world_clock_at(&other, 100 * SECOND), 7 * SECOND);
 }
 
 static void test_a_first_note_of_uncertain_age_puts_no_clock_ahead(void **state)
@@ -206,7 +218,7 @@ static void test_a_first_note_of_uncertain_age_puts_no_clock_ahead(void **state)
     (void)state;
     struct world_clock clock = {0};
     const struct clock_span age = {0, (int64_t)(168 * MS), 100 * SECOND};
-    world_clock_follow(&clock, 7 * SECOND, REAL, &age, false);
+    world_clock_follow(&clock, 7 * SECOND, REAL, &age, true);
     assert_int_equal(world_clock_at(&clock, 100 * SECOND), 7 * SECOND);
 }
 
@@ -218,6 +230,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_missed_a_step_does_not_count_the_outage_twice),
         cmocka_unit_test(test_a_node_that_ran_through_an_outage_resumes_at_the_right_time),
         cmocka_unit_test(test_a_node_that_ran_through_an_outage_follows_at_the_right_time),
+        cmocka_unit_test(test_peers_without_a_leader_do_not_drive_each_other_ahead),
         cmocka_unit_test(test_a_first_note_of_uncertain_age_puts_no_clock_ahead),
         cmocka_unit_test_setup(test_quick_notes_count_and_slow_ones_do_not, set_up),
         cmocka_unit_test_setup(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up),
