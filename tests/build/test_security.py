@@ -1,5 +1,6 @@
 """Pins of the security archive, Debian's patches, and `make outdated`."""
 
+import re
 import shutil
 import socket
 
@@ -40,10 +41,11 @@ class SecurityTest(MirrorTest):
         """Returns what the build says."""
         said = self.fetch()
         self.assertEqual((self.unpacked / "ssl/version").read_text(), file)
-        self.assertEqual("lacks security fixes" in said, file == OLD, said)
-        stamp = (self.unpacked / "ssl.stamp").read_text()
-        self.assertEqual("# lacks security fixes: ssl\n" in stamp, file == OLD)
         return said
+
+    def assert_refused(self, cause):
+        self.assertRegex(self.fetch(status=1), cause)
+        self.assertEqual([*self.unpacked.glob("ssl"), *self.unpacked.rglob(OLD)], [])
 
 
 class Addresses(SecurityTest):
@@ -72,26 +74,16 @@ class Addresses(SecurityTest):
         self.environment["EIDOLON_DEBIAN_SECURITY_MIRROR"] = str(self.move_archive())
         self.assert_taken(PINNED)
 
-    def test_without_the_archive_the_point_release_is_taken_until_a_new_build_finds_it(self):
-        moved = self.move_archive()
-        self.assertIn("set EIDOLON_DEBIAN_SECURITY_MIRROR", self.assert_taken(OLD))
-        moved.rename(self.archive(SECURITY))
-        shutil.rmtree(self.unpacked / "ssl")
-        self.assert_taken(PINNED)
+    def test_without_the_archive_the_older_point_release_is_refused(self):
+        self.move_archive()
+        self.assert_refused("set EIDOLON_DEBIAN_SECURITY_MIRROR")
 
-    def test_unreachable_archive_is_named_and_the_point_release_is_taken(self):
+    def test_unreachable_archive_is_named(self):
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             address = f"http://127.0.0.1:{closed.getsockname()[1]}"
             self.environment["EIDOLON_DEBIAN_SECURITY_MIRROR"] = address
-            self.assertRegex(self.assert_taken(OLD), f"{address}: .*Connection refused")
-
-    def test_archives_for_dist_have_the_older_package_and_still_warn(self):
-        self.move_archive()
-        self.fetch("--archives", "third-party/archives")
-        shutil.rmtree(self.mirror)
-        shutil.rmtree(self.unpacked)
-        self.assert_taken(OLD)
+            self.assert_refused(f"{address}: .*Connection refused")
 
 
 class Replacements(SecurityTest):
@@ -110,10 +102,10 @@ class Replacements(SecurityTest):
         self.provide(SECURITY)
         self.assertNotIn("successor", self.assert_taken(PINNED))
 
-    def test_pin_that_has_left_gives_way_to_the_point_release(self):
+    def test_pin_that_has_left_does_not_give_way_to_an_older_package(self):
         self.provide(SUITE, OLD)
         self.provide(SECURITY)
-        self.assert_taken(OLD)
+        self.assert_refused(f"older {re.escape(OLD)}, which may lack security fixes.*SECURITY_MIR")
 
     def test_forged_pin_is_an_error(self):
         self.provide(SUITE, OLD)
