@@ -199,6 +199,7 @@ void group_election_stepped(struct group *group, const struct raft_event *event,
     if (group->timers.adapts) {
         adapt_timers(group, event, updated);
     }
+    election->awaits_flush |= (updated & (RAFT_UPDATE_CURRENT_TERM)) != 0;
     enum election_pace pace = pace_of(group);
     const unsigned round = count_rounds(group, pace, updated);
     if (pace != election->pace || round != election->round || election->heard ||
@@ -207,6 +208,16 @@ void group_election_stepped(struct group *group, const struct raft_event *event,
         election->round = round;
         election->heard = false;
         set_timeouts(group);
+    }
+}
+
+void group_election_await_flush(struct group *group)
+{
+    struct election *election = &group->election;
+    election->awaits_flush &= group->raft.state == RAFT_CANDIDATE;
+    if (election->awaits_flush) {
+        group->raft.election_timer_start = group->awake.now_ns / 1000000;
+        election->awaits_flush = !vote_durable(group->vote);
     }
 }
 

@@ -92,6 +92,7 @@ struct election {
     unsigned terms;                  /* begun since the last commit */
     unsigned round;                  /* the same while a vote or that commit is awaited, else 0 */
     uint32_t vote_ms;                /* group_expect_delays */
+    bool awaits_flush;               /* of a candidate's own vote */
     bool heard;                      /* the leader, since the last step */
     uint64_t leader_id, leader_term; /* that was heard last */
     /* The leader that was given up last (0: none), its boot number, and the machine time. */
@@ -224,6 +225,8 @@ bool group_is_leader(const struct group *group);
 void group_leader_heard(struct group *group, const struct message_append *append);
 /* Set the library's timeouts after it has handled `event`; `updated`: the flags of its update. */
 void group_election_stepped(struct group *group, const struct raft_event *event, unsigned updated);
+/* A candidate asks for votes only once its own is durable. Until then, this restarts its round. */
+void group_election_await_flush(struct group *group);
 /* Does this node leave its current round of pre-votes to a rival? It then ignores grants. */
 bool group_election_yields(const struct group *group);
 

@@ -255,6 +255,7 @@ void group_step_timeouts(struct group *group)
     enum { STEPS_MAX = 4 };
     uint64_t now_ns = awake_look(&group->awake, group_now_ns(group));
     group->awake.pulse_ns = pulse_ns(group);
+    group_election_await_flush(group);
     raft_set_heartbeat_timeout(&group->raft, timers_heartbeat_ms(&group->timers, now_ns, true));
     for (unsigned i = 0; i < STEPS_MAX && group_now_ns(group) >= group_stands_ns(group); i++) {
         struct raft_event event = {.type = RAFT_TIMEOUT};
