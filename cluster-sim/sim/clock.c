@@ -3,8 +3,8 @@
  * At each request the world's program stores its clock readings and the simulated time in its
  * memory, so the readings compared belong to one history. No clock may step back. The monotonic
  * clock must include all elapsed time, to 10 ms plus the counters' drift. One exception: a node
- * that resumes the world without learning the clock from a peer may miss that time. The clock then
- * catches up when a node that knows it becomes leader. */
+ * that resumes the world may miss that time if no timely note has told it the clock since it
+ * started. The clock then catches up when a node that knows it becomes leader. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -115,13 +115,43 @@ static uint64_t read_off(struct sim_node *node)
     return status == STATUS_OK ? info.off_ns : 0;
 }
 
+/* Tracks the least true delay with which the world's clock has reached the node, over any chain of
+ * notes. That is what it could know, whatever it made of them. */
+static void measure_notes(struct sim_node *node)
+{
+    const uint64_t now_ns = sim_node_time(node);
+    for (unsigned number = 1; number <= node->sim->node_count; number++) {
+        const struct sim_node *sender = &node->sim->nodes[number];
+        const struct clocks *clocks = &node->node->clock.clocks;
+        const struct clock_note *note = &clocks->peers[number].note;
+        const uint64_t came_ns = clocks->peers[number].note_age.at_ns;
+        if (note->world_ns != 0 && came_ns >= node->clock.looked_ns && sender->clock.is_told &&
+            sim_node_time(sender) >= note->sent_ns) {
+            const int64_t delay_ns = (int64_t)(sim_node_time(sender) - note->sent_ns) -
+                                     (int64_t)(now_ns - came_ns) + sender->clock.delay_ns;
+            if (!node->clock.is_told || delay_ns < node->clock.delay_ns) {
+                node->clock.is_told = true;
+                node->clock.delay_ns = delay_ns > 0 ? delay_ns : 0;
+            }
+        }
+    }
+    node->clock.looked_ns = now_ns;
+}
+
 void sim_clock_turn(struct sim_node *node)
 {
-    bool hosted = node->clock_hosts;
-    node->clock_hosts = world_hosting(node->node->world);
-    if (node->clock_hosts && !hosted && node->node->world->clock_guessed) {
+    measure_notes(node);
+    const bool hosts = world_hosting(node->node->world);
+    const int64_t timely_ns = (int64_t)(EXACT_MS * SIM_MS / 2 + 4 * node->site.cable_ns);
+    if (hosts && !node->clock.hosts &&
+        (node->node->world->clock_guessed || node->clock.delay_ns > timely_ns)) {
         node->sim->clock_guesses++;
         sim_note(node->sim, node->number, "nobody knows what the clocks of the world showed");
+    }
+    node->clock.hosts = hosts;
+    if (hosts) {
+        node->clock.is_told = true;
+        node->clock.delay_ns = 0;
     }
 }
 

@@ -242,7 +242,7 @@ void sim_boot(struct sim_node *node)
     node->holds_address = false;
     node->wake_ns = UINT64_MAX;
     node->frozen_until_ns = 0;
-    node->clock_hosts = false;
+    node->clock = (struct sim_clock){0};
     node->heard_seen_ns = node->heard_at_ns = node->detections_seen = 0;
     node->checked_commit = node->checked_epoch = node->checked_term = node->checked_first = node->checked_last = 0;
     node->checked_start = node->checked_configuration = node->checked_superblock = node->candidate_ns = 0;

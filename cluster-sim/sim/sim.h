@@ -166,6 +166,14 @@ struct sim_promise {
     uint64_t seen_term, seen_vote;
 };
 
+/* What a node could know of the world's clock since its boot (clock.c). */
+struct sim_clock {
+    bool hosts;         /* at its last turn */
+    uint64_t looked_ns; /* its counter then */
+    bool is_told;
+    int64_t delay_ns; /* of the fastest notes that told it */
+};
+
 struct sim_node {
     struct sim *sim;
     unsigned number;                 /* 1.. */
@@ -178,7 +186,7 @@ struct sim_node {
     uint64_t held_ns, held_at_heard_ns; /* in all; when the leader was heard last */
     uint64_t heard_seen_ns, heard_at_ns; /* by its clock, by simulated time; 0: not in this life */
     uint64_t detections_seen;
-    bool clock_hosts;                /* it ran the world in its last turn (clock.c) */
+    struct sim_clock clock;
     bool restart_asked;
     char restart_why[160];
     /* Its clock: machine time was clock_node_ns at simulated time clock_sim_ns, and runs drift_ppm faster since. */

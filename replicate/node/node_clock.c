@@ -184,9 +184,6 @@ static void report(struct node *node, unsigned peer)
     struct node_clock *clock = &node->clock;
     uint64_t now_ns = node_now_ns(node);
     struct world_time time;
-    if ((node_peer_capabilities(node, peer) & CAPABILITY_CLOCKS) == 0) {
-        return;
-    }
     world_time(node->world, now_ns, &time);
     struct clock_span lead = clock_span_now(&clock->clocks.peers[peer].lead, now_ns);
     note_own(node, now_ns);
@@ -199,10 +196,8 @@ static void report(struct node *node, unsigned peer)
         .real_ns = clock->clocks.peers[node->boot->node_number].real_ns,
         .source = clock->clocks.peers[node->boot->node_number].source,
         .hosts = world_hosting(node->world),
+        .wall_state = (uint16_t)clock->wall.state,
     };
-    if ((node_peer_capabilities(node, peer) & CAPABILITY_WALL_STATE) != 0) {
-        note.wall_state = (uint16_t)clock->wall.state;
-    }
     enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_CLOCK,
                                     (const uint8_t *)&note, sizeof note, NULL, 0);
     (void)status; /* the next one comes soon */

@@ -15,8 +15,7 @@
  * fast note in each direction suffices, and the midpoint is off by at most half of that round trip.
  * Contradictory bounds mean that a counter jumped, and the older ones are discarded.
  *
- * Notes go only to peers with CAPABILITY_CLOCKS. No I/O or allocation; clock_note_valid checks a
- * peer's input. Called only by replicate/node. */
+ * No I/O or allocation; clock_note_valid checks a peer's input. Called only by replicate/node. */
 #ifndef EIDOLON_REPLICATE_CLOCKS_H
 #define EIDOLON_REPLICATE_CLOCKS_H
 
@@ -76,7 +75,7 @@ struct clock_note {
     uint64_t real_ns;    /* UTC by the sender alone */
     uint32_t source;     /* enum clock_source, of real_ns */
     uint16_t hosts;      /* 1: the sender runs the world, so its clocks are the world's */
-    uint16_t wall_state; /* enum wall_state; 0 without CAPABILITY_WALL_STATE */
+    uint16_t wall_state; /* enum wall_state */
 };
 static_assert(sizeof(struct clock_note) == 56, "clock note layout");
 

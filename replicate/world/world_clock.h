@@ -5,7 +5,8 @@
  *   1. No clock steps back. Each reading belongs to an epoch, and a node that resumes it starts no
  *      earlier than its record. Only the owner steps the wall clock back.
  *   2. The monotonic clock includes each outage, to 10 ms, while one node that knew it stays on:
- *      all nodes track it (replicate/world/clocks.h), and pass it to those that return.
+ *      all nodes track it (replicate/world/clocks.h), and pass it to those that return. These lack
+ *      the delay of the fastest note that has reached them, which no node can measure alone.
  *   3. While all nodes are off it pauses, with all its timers. For an idle world the pause begins
  *      at its last epoch, as nothing later was recorded.
  *   4. The wall clock runs with the monotonic one, and slews towards real time by a tenth of the
@@ -14,9 +15,8 @@
  *      machine was suspended. The ABI page's off_ns sums these steps, which the monotonic clock
  *      omits. replicate/node/node_wall_clock.h decides whether a large step is made.
  *
- * A node that does not know the clock (it just started, or the leader's release sends none) uses
- * the time since it applied the last epoch. Embedded in struct world; pure data. Counters are this
- * node's machine time. */
+ * A node that has just started, and does not know the clock, uses the time since it applied the
+ * last epoch. Embedded in struct world; pure data. Counters are this node's machine time. */
 #ifndef EIDOLON_REPLICATE_WORLD_CLOCK_H
 #define EIDOLON_REPLICATE_WORLD_CLOCK_H
 
