@@ -62,6 +62,12 @@ enum outcome slips_refuse_command(int count, char **words)
 {
     struct nearest nearest = {0};
     const char *first = words[0];
+    if (count > 1 && strcmp(first, "world") == 0 && strcmp(words[1], "renew") == 0) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "`world renew` was removed; to migrate a MicroPython world, run it "
+                            "with release 0.17.0; for any other world use `upgrade` and `resize`; "
+                            "see \"Removals\" in CHANGELOG.md");
+    }
     if (!offer_subcommands(&nearest, first, count > 1 ? words[1] : "")) {
         if (count > 1 && table_find(first) != NULL) { /* as in `help start demo` */
             return outcome_fail(OUTCOME_USAGE, "there is no command `%s %s`; did you mean `%s`?",

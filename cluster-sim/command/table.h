@@ -1,4 +1,4 @@
-/* The list of all commands. table.c also defines `--version`, and those that need legacy/. */
+/* The list of all commands. table.c also defines `--version`. */
 #ifndef EIDOLON_COMMAND_TABLE_H
 #define EIDOLON_COMMAND_TABLE_H
 

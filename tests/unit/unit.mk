@@ -101,9 +101,6 @@ $(call unit_test,member_text, \
 	$(call in_command,state/member_lines state/member_settings state/hosts base/file base/outcome))
 $(call unit_test,start_progress,$(call in_command,cluster/start_progress))
 
-# What an old world tells, from texts.
-$(call unit_test,migration_words,$(call in_command,legacy/migration_words base/file))
-
 # What `status` says of each state, from structs.
 $(call unit_test,$(addprefix status_,advice behind conditions leaders storage), \
 	$(call in_command,$(addprefix nodes/status/,behind judge leaders roster store) base/amount \

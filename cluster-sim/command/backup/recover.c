@@ -13,6 +13,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/history/past.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
@@ -526,9 +527,9 @@ static void report_next(const struct cluster *cluster)
     }
 }
 
-static enum outcome start(struct cluster *cluster, start_without_world *migrate)
+static enum outcome start(struct cluster *cluster)
 {
-    enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS, migrate);
+    enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS);
     if (outcome == OUTCOME_FAILED && has_cold_reboot) { /* it has said how to finish that */
         report_next(cluster);
         return OUTCOME_DEGRADED;
@@ -573,8 +574,7 @@ static enum outcome recover(struct cluster *cluster, bool yes, bool force, bool 
     return OUTCOME_OK;
 }
 
-enum outcome recover_cluster(struct cluster *cluster, struct recover_options options,
-                             start_without_world *migrate)
+enum outcome recover_cluster(struct cluster *cluster, struct recover_options options)
 {
     int lock = -1;
     bool begun = false;
@@ -586,7 +586,7 @@ enum outcome recover_cluster(struct cluster *cluster, struct recover_options opt
         TRY(agents_require_current(cluster, &status, "recover", false));
     }
     if (waits_on_hosts(cluster)) {
-        return start(cluster, migrate);
+        return start(cluster);
     }
     TRY(swap_lock(cluster, &lock));
     deadline_catch_signals(&interrupted);
@@ -602,7 +602,7 @@ enum outcome recover_cluster(struct cluster *cluster, struct recover_options opt
                             cluster->shown, command_name(), cluster->shown);
     }
     if (begun) {
-        return start(cluster, migrate);
+        return start(cluster);
     }
     if (swap_is_pending()) {
         progress("the recovered world is stored, but not yet in place; to finish: %s start %s",

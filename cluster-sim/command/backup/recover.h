@@ -24,7 +24,6 @@
 
 #include <stdbool.h>
 
-#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct recover_options {
@@ -37,7 +36,6 @@ struct recover_options {
 /* FAILED, reported: a majority may still exist, no disk is left, or the user declined; what was
  * running continues. Otherwise as lifecycle_start, but OK also without the lost nodes, and DEGRADED
  * if the world or a named or undo point lacks data. */
-MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, struct recover_options options,
-                                        start_without_world *migrate);
+MUST_CHECK enum outcome recover_cluster(struct cluster *cluster, struct recover_options options);
 
 #endif

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/network/background_call.h"
+#include "cluster-sim/command/state/defaults.h"
 
 const struct command_option open_option = {"--open", .help = "open the link with xdg-open"};
 
@@ -40,9 +41,8 @@ static enum outcome ask_key(const struct cluster *cluster, char key[DESKTOP_KEY_
     } else if (answer != NULL) {
         outcome = outcome_fail(
             OUTCOME_FAILED,
-            "the world of %s has no desktop: it was created by an older release and keeps its "
-            "program; a newer one takes over all that it has: %s world renew %s",
-            cluster->shown, command_name(), cluster->shown);
+            "the world of %s has no desktop: it has MicroPython; " MICROPYTHON_ADVICE,
+            cluster->shown);
     }
     free(answer);
     return outcome;

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };
@@ -230,11 +231,9 @@ enum outcome remote_open(struct remote *remote, const struct cluster *cluster, c
         outcome =
             refused ? outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", what, line)
                     : outcome_fail(OUTCOME_FAILED,
-                                   "%s failed: this cluster's world was made by an older release "
-                                   "and keeps its own "
-                                   "program, which takes no files; `%s exec` works with it; for a "
-                                   "world of this release, with all objects: %s world renew %s",
-                                   what, command_name(), command_name(), cluster->shown);
+                                   "%s failed: this world has an early MicroPython, which takes no "
+                                   "files; `%s exec` works with it; " MICROPYTHON_ADVICE,
+                                   what, command_name());
     }
     if (outcome != OUTCOME_OK) {
         remote_close(remote);

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
+#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */
@@ -104,11 +105,10 @@ static enum outcome ask_with(struct exec_request request, const char *verb, cons
     }
     if (request.unknown) {
         return outcome_fail(OUTCOME_FAILED,
-                            "session %s failed: this cluster's world was made by an older release "
-                            "and keeps its own program, which does not report its sessions; `%s "
-                            "exec %s 'import eidolon; eidolon.threads()'` lists what runs in it; "
-                            "for a world of this release, with all objects: %s world renew %s",
-                            verb, command_name(), cluster->shown, command_name(), cluster->shown);
+                            "session %s failed: this world has an early MicroPython, which does "
+                            "not report its sessions; `%s exec %s 'import eidolon; "
+                            "eidolon.threads()'` lists what runs in it; " MICROPYTHON_ADVICE,
+                            verb, command_name(), cluster->shown);
     }
     if (outcome == OUTCOME_FAILED && bytes > 0) {
         char reason[TEXT_BYTES];

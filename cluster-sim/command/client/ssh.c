@@ -71,10 +71,9 @@ static enum outcome check_world_answers(const struct ssh_endpoint *ssh_endpoint)
     }
     if (got <= 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            "this world has no ssh: it was created by an older release, and a "
-                            "world keeps its program for life; connect with: %s attach %s; for a "
-                            "world of this release, with all objects: %s world renew %s",
-                            command_name(), cluster->shown, command_name(), cluster->shown);
+                            "this world has no ssh: it has an early MicroPython; connect with: %s "
+                            "attach %s; " MICROPYTHON_ADVICE,
+                            command_name(), cluster->shown);
     }
     return OUTCOME_OK;
 }

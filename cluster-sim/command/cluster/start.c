@@ -85,8 +85,7 @@ static enum outcome explain_no_world(const struct cluster *cluster, unsigned tim
 }
 
 /* Fail instead of waiting if the world is stopped, or if most nodes are down or refuse to join
- * because of their disks. NOT_FOUND, not reported: this release cannot create a world of the
- * cluster's kind. */
+ * because of their disks. */
 static enum outcome check_world_may_come(const struct cluster *cluster,
                                          const struct cluster_status *status)
 {
@@ -95,7 +94,10 @@ static enum outcome check_world_may_come(const struct cluster *cluster,
         return status_require_world(cluster, status, "start");
     }
     if (status_needs_new_world(cluster, status)) {
-        return OUTCOME_NOT_FOUND;
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s was created for MicroPython and has no world, which this release "
+                            "cannot create; stop it, and make a new cluster: %s create NEW_DIR",
+                            cluster->shown, command_name());
     }
     node_set able = 0;
     bool may_know_more = false; /* who votes, once it answers */
@@ -236,8 +238,7 @@ static void end_if_unused(struct cluster *cluster)
     }
 }
 
-enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
-                           start_without_world *migrate)
+enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s)
 {
     TRY(inner_cluster_tidy(cluster, false));
     TRY(cluster_lock(cluster));
@@ -254,9 +255,6 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s,
     progress("waiting for the world");
     uint64_t from_ms = clock_ms();
     enum outcome outcome = wait_for_world(cluster, host_port, timeout_s);
-    if (outcome == OUTCOME_NOT_FOUND) {
-        return migrate(cluster);
-    }
     if (outcome != OUTCOME_OK) {
         end_if_unused(cluster);
         return outcome;

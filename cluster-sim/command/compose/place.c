@@ -37,18 +37,13 @@ static const struct command_option *const create_options[] = {
     &up_size_option, &up_memory_option, &up_nodes_option, &up_cpu_option, &up_accel_option};
 enum { CREATE_OPTIONS = sizeof create_options / sizeof(void *) };
 
-static enum outcome refuse_legacy(struct cluster *cluster)
-{
-    return defaults_require_linux(cluster, "up");
-}
-
 /* After cluster_enter. */
 static enum outcome take(struct cluster *cluster)
 {
     if (monitor_is_here()) {
         return monitor_refuse(cluster);
     }
-    TRY(refuse_legacy(cluster));
+    TRY(defaults_require_linux(cluster, "up"));
     return runtime_lock(cluster);
 }
 
@@ -190,7 +185,7 @@ enum outcome place_start(struct cluster *cluster)
     if (strcmp(status.world_state, "running") == 0) {
         return services_welcome(cluster);
     }
-    const enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS, refuse_legacy);
+    const enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS);
     return allow_interrupts(outcome == OUTCOME_DEGRADED ? OUTCOME_OK : outcome);
 }
 

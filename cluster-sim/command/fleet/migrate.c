@@ -177,11 +177,6 @@ static enum outcome drop_udp_forwards(const struct cluster *cluster)
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, FORWARDS_FILE, error);
 }
 
-static enum outcome refuse_no_world(struct cluster *cluster)
-{
-    return outcome_fail(OUTCOME_FAILED, "the nodes of %s have no world", cluster->shown);
-}
-
 static enum outcome deploy_and_start(struct cluster *cluster, const char *bridge)
 {
     char directory[] = ".", option[] = "--bridge", name[IFNAMSIZ];
@@ -191,7 +186,7 @@ static enum outcome deploy_and_start(struct cluster *cluster, const char *bridge
     TRY(drop_udp_forwards(cluster));
     TRY(arguments_take(&arguments, &cmd_deploy, 3, words));
     TRY(cmd_deploy.with(cluster, &arguments));
-    TRY(start_cluster(cluster, START_WHILE_PROGRESS, refuse_no_world));
+    TRY(start_cluster(cluster, START_WHILE_PROGRESS));
     history_begin(cluster);
     return OUTCOME_OK;
 }

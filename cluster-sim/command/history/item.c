@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/copy.h"
@@ -11,15 +12,15 @@
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/state/defaults.h"
 
-/* Send the request `verb` for `path`. *items: how many the world's reply lists. */
-static enum outcome ask(const struct cluster *cluster, const char *verb, const char *path,
-                        enum status *status, uint64_t *items)
+/* *items: how many the world lists at `path`, up to 2. */
+static enum outcome list(const struct cluster *cluster, const char *path, enum status *status,
+                         uint64_t *items)
 {
     static struct remote remote;
     static struct remote_item item;
     bool over = false;
     TRY(remote_open(&remote, cluster, "get"));
-    enum outcome outcome = remote_ask(&remote, verb, path);
+    enum outcome outcome = remote_ask(&remote, "list", path);
     for (*items = 0; outcome == OUTCOME_OK && !over && *items < 2; *items += !over) {
         outcome = remote_take(&remote, &item, &over, status);
     }
@@ -31,15 +32,15 @@ static enum outcome check_free(const struct cluster *cluster, const char *to)
 {
     enum status status = STATUS_OK;
     uint64_t items;
-    enum outcome outcome = ask(cluster, "list", to, &status, &items);
+    enum outcome outcome = list(cluster, to, &status, &items);
     if (outcome != OUTCOME_OK || status == STATUS_NOT_FOUND ||
         (status == STATUS_OK && items == 0)) {
         return outcome;
     }
     return outcome_fail(OUTCOME_FAILED,
-                        "%s%s is taken, and the present stays as it is; give --to another name, "
+                        "/%s is taken, and the present stays as it is; give --to another name, "
                         "or move that away first",
-                        remote_top(cluster), to);
+                        to);
 }
 
 static enum outcome carry_files(const struct item_transfer *transfer)
@@ -53,23 +54,11 @@ static enum outcome carry_files(const struct item_transfer *transfer)
     return outcome;
 }
 
-static enum outcome carry_from_copy(const struct item_transfer *transfer,
-                                    item_carrier *carry_object)
+static enum outcome carry_from_copy(const struct item_transfer *transfer)
 {
-    enum status status = STATUS_OK;
-    uint64_t items;
     bool is_left;
-    if (remote_is_system(transfer->now)) {
-        TRY(item_carry_python(transfer, &is_left));
-        return is_left ? carry_files(transfer) : OUTCOME_OK;
-    }
-    TRY(ask(transfer->then, "look", transfer->from, &status, &items));
-    if (status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER) {
-        return outcome_fail(
-            OUTCOME_FAILED, "%s%s was not there at that restore point; others: %s history %s",
-            remote_top(transfer->now), transfer->from, command_name(), transfer->now->shown);
-    }
-    return carry_object(transfer);
+    TRY(item_carry_python(transfer, &is_left));
+    return is_left ? carry_files(transfer) : OUTCOME_OK;
 }
 
 /* Is its first name one of SYSTEM in objects/root/nodes.py, which `root` does not show? */
@@ -108,9 +97,8 @@ static enum outcome carry_from_disks(const struct item_transfer *transfer, bool 
 
 static enum outcome report(const struct item_transfer *transfer, bool has_loss)
 {
-    const char *top = remote_top(transfer->now);
     if (transfer->to[0] != 0) {
-        printf("%s%s of then is %s%s now\n", top, transfer->from, top, transfer->to);
+        printf("/%s of then is /%s now\n", transfer->from, transfer->to);
     }
     return has_loss || transfer->files->damage_count > 0
                ? outcome_fail(OUTCOME_DEGRADED, "what was read may be incomplete: what is named "
@@ -150,8 +138,7 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
     return OUTCOME_OK;
 }
 
-enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
-                          item_carrier *carry_object)
+static enum outcome run_get(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
@@ -164,6 +151,7 @@ enum outcome item_recover(struct cluster *cluster, const struct arguments *argum
     }
     TRY(into_world ? take_names(arguments, from, to)
                    : transfer_name(arguments_word(arguments, 1), from));
+    TRY(into_world ? defaults_require_linux(cluster, "get --to") : OUTCOME_OK);
     TRY(history_find(cluster, "get", arguments_option(arguments, &get_at_option), &point));
     if (into_world) {
         TRY(check_free(cluster, to));
@@ -189,8 +177,7 @@ enum outcome item_recover(struct cluster *cluster, const struct arguments *argum
     for (;;) {
         enum outcome outcome = copy_open(&copy, cluster, &point);
         if (outcome == OUTCOME_OK) {
-            outcome = into_world ? carry_from_copy(&transfer, carry_object)
-                                 : transfer_get(&copy.cluster, arguments, 0);
+            outcome = into_world ? carry_from_copy(&transfer) : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);
@@ -203,3 +190,15 @@ enum outcome item_recover(struct cluster *cluster, const struct arguments *argum
                                : "trying the next one");
     }
 }
+
+const struct command cmd_get = {
+    .name = "get",
+    .form = "DIR OBJECT [PATH] [OPTIONS]",
+    .summary = "copy a file or directory out of the world",
+    .details = "OBJECT is a path in the world. PATH is where to write it: - is standard output, "
+               "and the default is its own name in the current directory. If the world has crashed "
+               "or hangs, the files are read from the nodes' disks. " HELP_RESTORE_POINT,
+    .options = {&get_at_option, &get_to_option},
+    .example = "get demo /srv/www --at 10m --to /srv/www.old",
+    .with = run_get,
+};

@@ -6,22 +6,13 @@
  *
  * - Files keep their owners, permissions, times, links and extended attributes.
  * - An object comes with all that it refers to, but sees the current `root` and session variables.
- *   In a MicroPython world it is copied as in a migration (legacy/migration_objects.h). */
+ */
 #ifndef EIDOLON_COMMAND_HISTORY_ITEM_H
 #define EIDOLON_COMMAND_HISTORY_ITEM_H
 
-#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
-struct item_transfer;
 struct salvage;
-
-/* Copies an object of a MicroPython world (legacy/item_object.h). */
-typedef enum outcome item_carrier(const struct item_transfer *transfer);
-
-/* The command `get`, with `--at` and without. */
-MUST_CHECK enum outcome item_recover(struct cluster *cluster, const struct arguments *arguments,
-                                     item_carrier *carry_object);
 
 /* A copy from the old world to the running one. Paths are from transfer_name, and not empty. */
 struct item_transfer {

@@ -1,7 +1,7 @@
-#include "cluster-sim/command/history/reset.h"
-
+/* `eidolon world reset`: replaces a stopped world with a new one. Every failure is reported. */
 #include <string.h>
 
+#include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/history.h"
@@ -13,16 +13,10 @@
 static struct background_call call;
 static struct cluster_status status;
 
-static enum outcome wait_for_fresh_world(const struct cluster *cluster,
-                                         start_without_world *migrate)
+static enum outcome wait_for_fresh_world(const struct cluster *cluster)
 {
     uint64_t deadline_ms = clock_ms() + COMMAND_RESET_DEADLINE_MS;
     while (status.host == 0 || strcmp(status.world_state, "running") != 0) {
-        if (status_needs_new_world(cluster, &status)) {
-            static struct cluster renewed;
-            renewed = *cluster;
-            return migrate(&renewed);
-        }
         if (clock_ms() > deadline_ms) {
             return outcome_fail(
                 OUTCOME_TIMED_OUT,
@@ -35,8 +29,9 @@ static enum outcome wait_for_fresh_world(const struct cluster *cluster,
     return OUTCOME_OK;
 }
 
-enum outcome command_world_reset(const struct cluster *cluster, start_without_world *migrate)
+static enum outcome run_world_reset(struct cluster *cluster, const struct arguments *arguments)
 {
+    (void)arguments;
     status_collect(cluster, &status);
     if (status.state == CLUSTER_STOPPED || status.state == CLUSTER_NO_QUORUM ||
         !status.background_alive) {
@@ -65,6 +60,17 @@ enum outcome command_world_reset(const struct cluster *cluster, start_without_wo
                             "world reset failed: node %u reported: %s; look at: %s status %s",
                             leader, call.sentence, command_name(), cluster->shown);
     }
-    TRY(wait_for_fresh_world(cluster, migrate));
-    return cluster->world_program == BOOT_WORLD_LINUX ? rootfs_upload(cluster) : OUTCOME_OK;
+    TRY(wait_for_fresh_world(cluster));
+    return rootfs_upload(cluster);
 }
+
+const struct command cmd_world_reset = {
+    .name = "world reset",
+    .form = "DIR",
+    .summary = "replace a crashed world with a new one",
+    .details = "Deletes all files and programs of the old world. It is refused unless `status` "
+               "shows the world as stopped. To keep the files, use `world reboot --cold`.",
+    .example = "world reset demo",
+    .needs = NEEDS_LINUX,
+    .with = run_world_reset,
+};

@@ -185,13 +185,6 @@ static bool has_settings(const struct rolling *rolling, unsigned node)
             strcmp(vlan, hosts_vlan_text(&rolling->cluster->hosts, wanted)) == 0);
 }
 
-static enum outcome refuse_unborn(struct cluster *cluster)
-{
-    TRY(operation_done(cluster, restarting->verb));
-    return outcome_fail(OUTCOME_FAILED, "the network is set, but there is no world: %s start %s",
-                        command_name(), cluster->shown);
-}
-
 static enum outcome require_done(const struct cluster *cluster,
                                  const struct settings_change *change)
 {
@@ -215,7 +208,7 @@ enum outcome settings_change_restart(struct cluster *cluster, struct settings_ch
     restarting = change;
     status_collect(cluster, &change->status);
     if (change->status.leader == 0 && change->sets != SETS_VLAN) {
-        TRY(start_cluster(cluster, START_WHILE_PROGRESS, refuse_unborn));
+        TRY(start_cluster(cluster, START_WHILE_PROGRESS));
         TRY(rolling_begin(cluster, &change->status, change->verb, NULL)); /* for the signals */
     }
     const enum outcome outcome = rolling_run(&rolling);

@@ -528,16 +528,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
                             "missing; for example: %s resize %s --size 16G",
                             command_name(), cluster->shown);
     }
-    TRY(request->cores != 0 ? defaults_require_linux(cluster, "resize --cores") : OUTCOME_OK);
-    TRY(request->cpu != NULL ? defaults_require_linux(cluster, "resize --cpu") : OUTCOME_OK);
-    if (cluster->world_program != BOOT_WORLD_LINUX) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a world of Python objects gets more memory as a new one: %s world "
-                            "renew %s --memory %u",
-                            command_name(), cluster->shown,
-                            request->world_memory_mib != RESIZE_KEEP ? request->world_memory_mib
-                                                                     : cluster->world_memory_mib);
-    }
+    TRY(defaults_require_linux(cluster, "resize"));
     larger = *cluster;
     TRY(plan(&larger, request));
     TRY(check_own_memory(&larger));

@@ -32,7 +32,8 @@ enum outcome defaults_require_linux(const struct cluster *cluster, const char *w
         return OUTCOME_OK;
     }
     return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: the world of %s has MicroPython and runs no Linux programs; to "
-                        "migrate it with its objects: %s world renew %s",
-                        what, cluster->shown, command_name(), cluster->shown);
+                        "%s failed: the world of %s has MicroPython and runs no Linux programs; "
+                        "attach, exec, run, ssh, put, get, session, backup, rewind and the "
+                        "commands for nodes still work; " MICROPYTHON_ADVICE,
+                        what, cluster->shown);
 }

@@ -16,8 +16,8 @@ enum profile { PROFILE_SERVER = 0, PROFILE_PYTHON = 1 };
 struct defaults {
     /* The world certainly has a Python prompt, and `start` and `status` say how to attach to it. */
     bool has_prompt;
-    /* The root file system is the command's own: DIR needs no copy, `create` does not report its
-     * sizes, and `world renew` updates the world in place. */
+    /* The root file system is the command's own: DIR needs no copy, and `create` does not report
+     * its sizes. */
     bool has_own_system;
     /* `run` takes a file for Python unless it names another language. */
     bool runs_python;
@@ -40,6 +40,8 @@ const struct defaults *defaults_of_profile(unsigned profile);
 
 /* The defaults for any world, including a MicroPython world. */
 const struct defaults *defaults_of(const struct cluster *cluster);
+
+#define MICROPYTHON_ADVICE "to migrate it, run `world renew` of release 0.17.0; see CHANGELOG.md"
 
 /* FAILED, reported: it is a MicroPython world, which the command `what` does not support. */
 MUST_CHECK enum outcome defaults_require_linux(const struct cluster *cluster, const char *what);

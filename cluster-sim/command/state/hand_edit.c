@@ -45,7 +45,7 @@ static const struct {
     [DISK_MIB] = {"disk_mib", "resize", "--disk "},
     [CORES] = {"cores", "resize", "--cores "},
     [CPU_LEVEL] = {"cpu_v3", "resize", NULL},
-    [WORLD_PROGRAM] = {"world_program", "world renew", NULL},
+    [WORLD_PROGRAM] = {"world_program", NULL, NULL},
     [NODE_MACS] = {"node_macs_only", NULL, NULL},
     [ADDRESS] = {"world_address", "network set", "--world-address "},
     [GATEWAY] = {"gateway", "network set", "--gateway "},

@@ -12,44 +12,6 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/files.h"
 
-/* Move `name` from the directory `from` into place, and the existing one to `kept`. Resumes an
- * attempt that was interrupted at any step. */
-static int take_place(const char *from, const char *kept, const char *name)
-{
-    char new[PATH_MAX], old[PATH_MAX];
-    snprintf(new, sizeof new, "%s/%s", from, name);
-    snprintf(old, sizeof old, "%s/%s", kept, name);
-    if (access(new, F_OK) != 0) {
-        return 0;
-    }
-    if (access(old, F_OK) != 0 && rename(name, old) != 0 && errno != ENOENT) {
-        return errno;
-    }
-    return rename(new, name) == 0 ? 0 : errno;
-}
-
-/* The file `cluster` moves last, as it marks the directory as complete. */
-static int take_places(const char *from, const char *kept, unsigned nodes)
-{
-    int error = take_place(from, kept, "ssh");
-    error = error != 0 ? error : take_place(from, kept, SYSTEM_FILE);
-    error = error != 0 ? error : take_place(from, kept, SETTINGS_FILE);
-    for (unsigned node = 1; node <= nodes && error == 0; node++) {
-        char name[16];
-        snprintf(name, sizeof name, "node%u", node);
-        error = take_place(from, kept, name);
-    }
-    error = error != 0 ? error : take_place(from, kept, "cluster");
-    return error != 0 ? error : file_keep_name("cluster");
-}
-
-/* What was put aside is the kept world from now on. */
-static int keep_away(void)
-{
-    destroy_leftovers(MIGRATION_KEPT);
-    return rename(MIGRATION_AWAY, MIGRATION_KEPT) == 0 ? 0 : errno;
-}
-
 /* Each file of MIGRATION_NEXT takes the place of its like. */
 static int take_next(void)
 {
@@ -111,23 +73,13 @@ static int replace_local(void)
     return error;
 }
 
-/* In a rollback the old world's directory is emptied first, then receives the newer world. */
 static int finish(const char *from)
 {
-    int error = 0;
     if (strcmp(from, MIGRATION_LOCAL) == 0) {
         return replace_local();
     }
-    if (strcmp(from, MIGRATION_NEW) == 0) {
-        return take_places(MIGRATION_NEW, MIGRATION_KEPT, COMMAND_NODES_MAX);
-    }
-    if (strcmp(from, MIGRATION_NEXT) == 0) {
-        error = take_next();
-    } else if (access(MIGRATION_AWAY, F_OK) == 0) {
-        error = take_places(MIGRATION_KEPT, MIGRATION_AWAY, COMMAND_NODES_MAX);
-    }
-    /* Without it all was done but for removing MIGRATION_SWITCH. */
-    return error == 0 && access(MIGRATION_AWAY, F_OK) == 0 ? keep_away() : error;
+    const int error = strcmp(from, MIGRATION_NEXT) == 0 ? take_next() : 0;
+    return error != 0 ? error : migration_finish(from);
 }
 
 bool swap_is_pending(void)
@@ -150,32 +102,6 @@ int swap_finish(void)
     }
     close(journal);
     return error;
-}
-
-static enum outcome begin_swap(const struct cluster *cluster, const char *from, const char *kept)
-{
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/isolated", kept);
-    int error = mkdir(kept, 0700) == 0 || errno == EEXIST ? 0 : errno;
-    error = error != 0 ? error : file_write(path, "", 0);
-    error = error != 0 ? error : file_write(MIGRATION_SWITCH, from, strlen(from));
-    error = error != 0 ? error : swap_finish();
-    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, kept, error);
-}
-
-enum outcome swap_to_new(const struct cluster *cluster)
-{
-    return begin_swap(cluster, MIGRATION_NEW, MIGRATION_KEPT);
-}
-
-enum outcome swap_back(const struct cluster *cluster)
-{
-    return begin_swap(cluster, MIGRATION_KEPT, MIGRATION_AWAY);
-}
-
-enum outcome swap_on_hosts(const struct cluster *cluster)
-{
-    return begin_swap(cluster, MIGRATION_NEXT, MIGRATION_AWAY);
 }
 
 enum outcome swap_recovered(const struct cluster *cluster)
@@ -202,7 +128,7 @@ enum outcome swap_lock(const struct cluster *cluster, int *descriptor)
         close(*descriptor);
         *descriptor = -1;
         return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s is being renewed or migrated; wait for that",
+                            "the world of %s is being recovered or migrated; wait for that",
                             cluster->shown);
     }
     return OUTCOME_OK;

@@ -105,4 +105,4 @@ class Resize(TestCase):
     def test_a_world_of_an_earlier_release_names_its_own_way(self):
         cluster = self.cluster(1, start=False, environment=compat.older_kernel(self))
         self.assertExit(cluster.try_command("resize", "--world-memory", 200),
-                        FAILED, "world renew", "--memory 200")
+                        FAILED, "world renew")

@@ -177,9 +177,6 @@ ARGUMENTS = {
     "world isolation": {"on": "every_command isolation_is_on"},
     "world acknowledge": {},
     "world reset": {},
-    "world renew": {"--system": "DIR --back --system small => leave --system",
-                    "--memory": "DIR --memory 0 => not 0", "--yes": "migration all_objects_come",
-                    "--back": "DIR --back --memory 256 => --back brings"},
     "node stop": NODE,
     "node start": NODE,
     "node kill": NODE,
@@ -419,7 +416,11 @@ class Table(fakes.FakeTestCase):
                              ["object grant", "/a"], ["object upgrade"],
                              ["object import", "missing", "/a"]):
             self.assertExit(eidolon(*name.split(), cluster.directory, *words), lab.FAILED,
-                            f"{name} failed", "world renew")
+                            f"{name} failed", "still work", "release 0.17.0")
+
+    def test_a_removed_command_names_its_upgrade_step(self):
+        self.assertExit(eidolon("world", "renew", "c", "--yes"), USAGE, "was removed",
+                        "with release 0.17.0", "CHANGELOG.md")
 
     def test_each_command_is_in_the_page_on_data_loss(self):
         """Either with what it destroys, or among those that destroy nothing."""

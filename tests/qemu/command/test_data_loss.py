@@ -343,10 +343,8 @@ class World(Scenario, lab.TestCase):
             self.assertExit(result, FAILED)
         self.assertEqual((files_in(place), read(secret[1])), (["secret"], b"four words of mine\n"))
 
-    def test_reset_and_renew_that_do_not_apply_are_refused(self):
+    def test_reset_of_a_running_world_is_refused(self):
         self.assertExit(self.cluster.try_command("world", "reset"), FAILED, "would destroy it")
-        result = self.cluster.try_command("world", "renew", "--system", "small")
-        self.assertExit(result, USAGE, "--system is only for")
 
     def test_shell_whose_program_is_not_started_fails(self):
         self.cluster.command("shell", "--session", "taken", "--", "sleep", 999)

@@ -270,15 +270,14 @@ class OneNode(Commands):
         self.assertTrue(kernel_of(self.cluster, 1).endswith(b"another build"))
         ask(2)
 
-    @covers("resize", "world renew")
-    def test_resize_and_renew_add_memory_under_an_open_connection(self):
+    @covers("resize")
+    def test_resize_adds_memory_under_an_open_connection(self):
         ask = conversations.shell(self, self.cluster)
         ask(1)
-        for number, words in (2, ["resize", "--world-memory"]), (3, ["world", "renew", "--memory"]):
-            mib = (self.cluster.status()["worlds"][0]["memory"] >> 20) + 8
-            self.cluster.command(*words, mib)
-            self.assertEqual(self.cluster.status()["worlds"][0]["memory"], mib << 20)
-            ask(number)
+        mib = (self.cluster.status()["worlds"][0]["memory"] >> 20) + 8
+        self.cluster.command("resize", "--world-memory", mib)
+        self.assertEqual(self.cluster.status()["worlds"][0]["memory"], mib << 20)
+        ask(2)
 
     @covers("scrub")
     def test_scrub_finds_whole_disks(self):

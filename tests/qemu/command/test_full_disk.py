@@ -6,7 +6,6 @@ import signal
 import subprocess
 from pathlib import Path
 
-import compat
 import fakes
 import lab
 from container_registry import Registry
@@ -14,7 +13,7 @@ from follower import Follower
 from lab import EIDOLON, FAILED, OK, eidolon, wait_until
 from privileges import needs_root
 from processes import Process, wait_for
-from sets import on_qemu, release, slow
+from sets import on_qemu, slow
 from test_container_images import BASE, ONE, TWO, ImageCase, padded
 from test_hosts_command import OnHosts
 
@@ -68,7 +67,7 @@ class Worlds(OwnFileSystem):
         kernel = Path(self.folder(), "kernel")
         kernel.write_bytes((self.place / "c/node1/kernel.elf").read_bytes() + b"other")
         changes = (["resize", "--disk", 1024], ["upgrade", "--to", kernel],
-                   ["world", "renew", "--memory", 160], ["rewind", "then", "--yes"])
+                   ["rewind", "then", "--yes"])
 
         def state():
             return cluster.node(1)["pid"], (self.place / "c/cluster").read_text()
@@ -210,31 +209,6 @@ class FullHost(OnHosts):
         self.wait_state("ok")
         wait_until(lambda: "of node 1 is nearly full" in self.done("events", self.directory),
                    "the event is written when there is space for it")
-
-
-@release
-@needs_root
-@compat.needs_compat
-class Migration(OwnFileSystem):
-    def test_renew_that_does_not_fit_leaves_the_old_world_running(self):
-        cluster = self.start_world(environment=compat.older_kernel(self))
-        cluster.stop()
-        cluster.environment = {}
-        cluster.start()
-        self.leave_free(64 * MIB)
-        self.assertExit(cluster.try_command("world", "renew", "--yes"), FAILED,
-                        "the old world continues")
-        self.assert_kept(cluster)
-        self.assertEqual(list(self.place.glob("c/renewal-*")), [])
-        self.make_room()
-        # What remains if the disk becomes full just before the swap's journal is written.
-        (self.place / "c/old-world").mkdir()
-        (self.place / "c/old-world/isolated").touch()
-        cluster.command("world", "renew", "--yes")
-        self.leave_free(24 * MIB)
-        self.assertExit(cluster.try_command("world", "renew", "--back"), FAILED, "free some space")
-        self.make_room()
-        self.assert_kept(cluster)
 
 
 @slow

@@ -163,7 +163,7 @@ class TestPackage(lab.TestCase):
                 ([""], sorted({"help", *(form.split()[0] for form in forms)})),
                 (["sta"], ["start", "status"]),
                 (["forward", "r"], ["remove"]),
-                (["world", ""], ["acknowledge", "isolation", "reboot", "renew", "reset"]),
+                (["world", ""], ["acknowledge", "isolation", "reboot", "reset"]),
                 (["history", "k"], ["keep"]),
                 (["history", "cl"], ["cluster/"]),
                 (["history", "keep", "cl"], ["cluster/"]),

@@ -811,19 +811,17 @@ class TestMove(fakes.FakeTestCase):
         cluster.kill(2)
         self.assertExit(cluster.try_command("move", 2), DEGRADED, "node 2", "down")
 
-    def test_reset_only_of_a_stopped_world(self):
+    def test_reset_is_refused_for_a_world_that_this_release_cannot_create(self):
         cluster = self.fake_cluster()
-        self.set_file(cluster, 1, "fake-reset", "ok\n")
-        self.assertExit(cluster.try_command("world", "reset"), FAILED, "not stopped")
         self.set_status(cluster, 1, world="stopped", reason="x")
-        process = subprocess.Popen([lab.EIDOLON, "world", "reset", cluster.directory], stderr=subprocess.PIPE, text=True)
-        wait_for(process, lambda: "'reset'" in cluster.log(1), "the reset reaches the host")
-        self.set_status(cluster, 1)
-        _, errors = process.communicate(timeout=lab.DEADLINE_S)
-        self.assertEqual(process.returncode, OK, errors)
+        self.assertExit(cluster.try_command("world", "reset"), FAILED, "has MicroPython")
+        self.assertNotIn("'reset'", cluster.log(1))
 
     def test_a_refused_reset_gives_the_reason(self):
         cluster = self.fake_cluster()
+        with open(os.path.join(cluster.directory, "cluster"), "a") as settings:
+            settings.write("world_program 1\n")
+        self.assertExit(cluster.try_command("world", "reset"), FAILED, "not stopped")
         self.set_status(cluster, 1, world="stopped", reason="x")
         self.set_file(cluster, 1, "fake-reset", "error REFUSED no reason it still drains\n")
         self.assertExit(cluster.try_command("world", "reset"), FAILED, "it still drains")

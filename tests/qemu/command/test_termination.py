@@ -34,7 +34,7 @@ COMMANDS = {
     "network set": "--mtu 1400", "history retention": "--keep 3d", "compose": "ps",
     "network ports": "80", "node ready": "--wait 1000", "migrate": "--delete-old",
     "forward remove": "80", "move": "1", "resize": "--memory 512", "world isolation": "on",
-    "world renew": "--yes", "node start": "1", "node lose-disk": "1", "node manage": "1 status",
+    "node start": "1", "node lose-disk": "1", "node manage": "1 status",
     "node add": "--spare", "node remove": "1", "node replace": "1", "node set": "1 --lead avoid",
     "fault cut": "1 outside", "fault isolate": "1", "log": "--service any", "capture": "--stop",
     "image": "1 --iso node.iso", "backup": "backup --passphrase-file wait.sh",

@@ -73,8 +73,6 @@ class OlderCopy(test_hosts.Hosts):
     def test_copy_from_before_a_resize_is_refused_until_it_is_updated(self):
         first = self.copy_directory("first")
         self.assertExit(self.eidolon("resize", self.directory, "--size", "1G"), OK)
-        shutil.copytree(self.copy_directory("kept"), os.path.join(first, "old-world"))
-        self.assertExit(self.eidolon("world", "renew", first, "--back"), FAILED, "out of date")
         elsewhere = self.copy_directory("elsewhere")
         shutil.copy(os.path.join(first, "cluster"), elsewhere)
         self.assert_refused_until_updated(first)

@@ -34,7 +34,7 @@ EXEMPT = {
     "it runs on a host, for `deploy` and the changes of members": {
         "node install", "node run", "node uninstall"},
     "it needs container images; compose/ interrupts it": {"up", "down", "compose"},
-    "it needs an earlier release, so QEMU; releases/ has it": {"world renew", "object upgrade"},
+    "it needs an earlier release, so QEMU; releases/ has it": {"object upgrade"},
     "it needs a bare machine, so QEMU": {"check"},
     "it needs a time server; test_time_server has one": {"ntp"},
     "it changes only a repository; backup/ interrupts it": {"backup --prune"},

@@ -59,17 +59,6 @@ def older_kernel(test, release=RELEASE_0_2):
     return {"EIDOLON_KERNEL": os.path.join(folder.name, "kernel.elf")}
 
 
-def older_world(test, nodes=1, **options):
-    """A fresh world of release 0.2, started on nodes of this one."""
-    cluster = WatchedCluster(nodes, older_kernel(test), **options)
-    test.addCleanup(cluster.remove)
-    cluster.start()
-    cluster.stop()
-    cluster.environment = {}
-    cluster.start()
-    return cluster
-
-
 def package(release=RELEASE_81BB865):
     return earlier_releases.built(release)
 

@@ -1,3 +1,0 @@
-def is_small(value):
-    """Translated."""
-    return value < 5
