@@ -20,10 +20,10 @@ import native_servers
 import own_time
 import servers
 from distance import far_away
-from lab import ROOT, wait_until
+from lab import wait_until
 from report import show_ns
+from servers import BUILD
 
-BUILD = os.path.join(ROOT, "build", "bench")
 PLACES = {"ram": "/dev/shm", "disk": BUILD}
 ECHO_PORT = 9000
 FAR_S = 0.06  # a round trip

@@ -1,28 +1,21 @@
-"""Debian's own Redis and PostgreSQL in a world, beside the same files in Linux guests that
-replicate as these servers do. Measurements of `make bench-peers`; server_scripts/ starts each."""
+"""Debian's Redis and PostgreSQL in a world, and their clients. server_scripts/ starts each."""
 import contextlib
 import os
 import re
+import socket
 import subprocess
 import tempfile
-import time
 
-from instruments import ProcessorTime, started_cluster  # first: it finds tests/qemu
-import counters
+from instruments import started_cluster  # first: it finds tests/qemu
 import debian_system
-from crowd import Crowd, ask_once
-from guests import FOLDER, Guests
-from lab import wait_until
+from lab import ROOT, wait_until
 
+BUILD = os.path.join(ROOT, "build", "bench")
 SCRIPTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "server_scripts")
 PORTS = {"redis": 6379, "postgres": 5432}
 PACKAGES = ("redis-server", "postgresql")
-CONNECTIONS = (1, 8, 32)
 READY_S = 300
 SCALE = 4  # of pgbench: 400,000 accounts
-PGBENCH_SCRIPTS = {"tpcb-like": ("-b", "tpcb-like"), "simple-update": ("-b", "simple-update"),
-                   "in one piece": ("-f", os.path.join(SCRIPTS, "one_piece.sql"), "-s", SCALE)}
-PGBENCH_CASES = [(script, connections) for script in PGBENCH_SCRIPTS for connections in (1, 32)]
 WARM_TRANSACTIONS = 10  # of each connection: its process reads the catalogue during the first ones
 
 
@@ -38,39 +31,19 @@ def system(server):
 def in_world(server, nodes):
     """Yields the cluster, and where its server listens."""
     with system(server) as tar, started_cluster(nodes, system=tar, world_memory=1024) as cluster:
-        begin = f"NODE=0 setsid -f /servers/{server} >/log 2>&1"
+        begin = f"setsid -f /servers/{server} >/log 2>&1"
         cluster.command("shell", "--", "sh", "-c", begin)
         yield cluster, cluster.address(PORTS[server])
 
 
-@contextlib.contextmanager
-def in_guests(server, nodes):
-    with system(server) as tar, Guests(nodes, f"system-{server}", system=tar) as cluster:
-        cluster.start()
-        yield cluster, cluster.address(PORTS[server], 1)
-
-
 def redis_replicas(address):
     """How many have what was written last; None: Redis does not answer yet."""
-    try:
-        return ask_once(counters.RedisReplicas, address, timeout_s=5)
-    except (OSError, counters.Refused):
-        return None
-
-
-def load_redis(address, replicas, warm_s, run_s, cases=CONNECTIONS):
-    """Yields before each run, then its count of requests and its seconds."""
-    wait_until(lambda: redis_replicas(address) == replicas, "Redis answers", READY_S, pause_s=1)
-    for connections in cases:
-        with contextlib.closing(Crowd(counters.Redis if replicas else counters.LoneRedis)) as crowd:
-            for _ in range(connections):
-                crowd.open(address)
-            crowd.run_for(warm_s)
-            yield "INCR", connections
-            answers, seconds = crowd.run_for(run_s)
-            if crowd.faults or any(one.ended or one.refusals for one in crowd.steady):
-                raise AssertionError(f"not all was answered, or right: {crowd.faults[:3]}")
-            yield len(answers), seconds
+    with contextlib.suppress(OSError), socket.create_connection(address, timeout=5) as connection:
+        connection.sendall(b"SET probe 1\r\nWAIT 2 1000\r\n")
+        with connection.makefile("rb") as replies:
+            if replies.readline() == b"+OK\r\n" and (count := replies.readline()).startswith(b":"):
+                return int(count[1:])
+    return None
 
 
 def command_line(program, address, *arguments):
@@ -114,12 +87,13 @@ def pass_by(steps, least_s, least_count):
     raise AssertionError(f"pgbench has ended after {count:.0f} transactions")
 
 
-def load_postgres(address, replicas, warm_s, run_s, cases=PGBENCH_CASES):
+def load_postgres(address, replicas, warm_s, run_s, cases):
+    """Yields each case before its run, then its count of transactions and its seconds."""
     question = "select count(*) from pg_stat_replication where replay_lsn is not null"
     wait_until(lambda: client("psql", address, "-Atc", question, check=False) == f"{replicas}\n",
                "PostgreSQL answers", READY_S, pause_s=1)
-    os.makedirs(FOLDER, exist_ok=True)
-    pgbench = debian_system.pgbench(debian_system.tar(*PACKAGES), FOLDER)
+    os.makedirs(BUILD, exist_ok=True)
+    pgbench = debian_system.pgbench(debian_system.tar(*PACKAGES), BUILD)
     if replicas:  # one of two standbys makes a majority
         client("psql", address, "-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'",
                "-c", "select pg_reload_conf()")
@@ -128,30 +102,8 @@ def load_postgres(address, replicas, warm_s, run_s, cases=PGBENCH_CASES):
                    "the standbys count", READY_S, pause_s=1)
     client(pgbench, address, "-i", "-q", "-s", SCALE)
     for script, connections in cases:
-        how = "-n", *PGBENCH_SCRIPTS[script], "-M", "prepared", "-c", connections
+        how = "-n", "-b", script, "-M", "prepared", "-c", connections
         with progress(pgbench, address, *how) as seconds:
             pass_by(seconds, warm_s, WARM_TRANSACTIONS * connections)
             yield script, connections
             yield pass_by(seconds, run_s, 1)
-
-
-def measure(peers, server, place, nodes):
-    times_s = (1, 5) if peers.quick else (2, 10)
-    name = f"{server}, {nodes} {'node' if place is in_world else 'Linux guest'}{'s' * (nodes > 1)}"
-    with place(server, nodes) as (cluster, address):
-        load = load_redis if server == "redis" else load_postgres
-        runs = load(address, 0 if place is in_world else nodes - 1, *times_s)
-        for work, connections in runs:
-            processor = ProcessorTime(cluster)
-            count, seconds = next(runs)
-            shares = sum(processor.share(node) for node in cluster.nodes)
-            each_s = shares * (time.monotonic() - processor.began) / count
-            peers.add("servers", f"{name:<26} {work:<14} {connections:>3} connections  "
-                      f"{count / seconds:>8.1f} /s  processor time of the QEMUs "
-                      f"{each_s * 1e3:.2f} ms for each", system=name, work=work,
-                      connections=connections, per_second=count / seconds, processor_s=each_s)
-
-
-MEASUREMENTS = [(f"servers-{server}-{nodes}-{kind}", measure, server, place, nodes)
-                for server, nodes in (("redis", 3), ("redis", 1), ("postgres", 3))
-                for kind, place in (("world", in_world), ("guests", in_guests))]

@@ -11,7 +11,7 @@ import time
 from instruments import Metrics, started_cluster  # first: it finds tests/qemu
 
 import debian_system
-from guests import SYSTEM_MEMORY_MIB, Guests
+from guests import SYSTEM_MEMORY_MIB, Guest
 from lab import ROOT, Connection, DeadlineError, wait_until
 from servers import SCRIPTS
 
@@ -115,8 +115,7 @@ def in_world(system, nodes=1, environment=None):
 
 @contextlib.contextmanager
 def in_guest(system):
-    with Guests(1, "system-shell", system=system) as guest:
-        guest.environment["GUEST_APPEND"] += " transparent_hugepage=never"  # a world has none
+    with Guest(system) as guest:
         guest.start()
         with contextlib.closing(Shell(guest, guest.forward(PORT, 1))) as shell:
             yield shell
