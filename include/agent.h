@@ -143,6 +143,9 @@
 /* Longer than a switchover and a graceful stop together. */
 #define AGENT_LEASE_S 120
 
+/* Begins the reply to `agent status`. The command also reads a kernel file's release from it. */
+#define AGENT_RELEASE_PREFIX "agent release "
+
 #define AGENT_DRAINED "stopped by `eidolon host drain`"
 
 /* The size of a log chunk. In base64 and with its header line, it fits one reply. */

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/cluster/leader.h"
 #include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/help.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/slips.h"
 #include "cluster-sim/command/state/defaults.h"
@@ -68,6 +69,7 @@ static enum outcome do_command(const struct command *command, int count, char **
         const enum outcome refreshed = roster_client_update(&cluster);
         TRY(command->refresh == REFRESH_ALWAYS ? refreshed : OUTCOME_OK);
     }
+    TRY(release_check_command(&cluster, command->name));
     TRY(check_needs(&cluster, command));
     TRY(leader_replace_words(&cluster, &arguments));
     if (command->on_node != NULL) {

@@ -144,7 +144,7 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        found.lacks_seccomp);
     }
     (void)snprintf(text, sizeof text,
-                   "agent release " RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
+                   AGENT_RELEASE_PREFIX RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
                    "%s%s%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
                    (unsigned long long)space.sparse_bytes, backup, gaps,

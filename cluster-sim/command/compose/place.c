@@ -15,6 +15,7 @@
 #include "cluster-sim/command/compose/host_tree.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/runtime.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
@@ -44,6 +45,7 @@ static enum outcome take(struct cluster *cluster)
         return monitor_refuse(cluster);
     }
     TRY(defaults_require_linux(cluster, "up"));
+    TRY(release_check_command(cluster, "up"));
     return runtime_lock(cluster);
 }
 

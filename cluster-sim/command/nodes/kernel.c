@@ -1,17 +1,21 @@
 #include "cluster-sim/command/nodes/kernel.h"
 
+#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/nodes/qemu.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "include/agent.h"
 #include "include/release.h"
 
 /* A whole file in memory; `data` is freed with free(). */
@@ -36,15 +40,43 @@ bool kernel_has_text(const char *kernel, const char *text)
     return has;
 }
 
-/* The number is a string of its own in the kernel; the first release had none. */
+/* Empty if the file is no ELF file: only a trial shows what that is. False: it cannot be read.
+ * Each command asks, so the file is mapped, and most of it is never touched. */
+static bool read_release(const char *kernel, char release[STATUS_WORD_BYTES])
+{
+    struct stat about;
+    const int file = open(kernel, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return false;
+    }
+    const size_t bytes = fstat(file, &about) == 0 ? (size_t)about.st_size : 0;
+    char *data = mmap(NULL, bytes, PROT_READ, MAP_PRIVATE, file, 0);
+    close(file);
+    if (data == MAP_FAILED) {
+        return false;
+    }
+    const char *found = memmem(data, bytes, AGENT_RELEASE_PREFIX, strlen(AGENT_RELEASE_PREFIX));
+    if (found != NULL) {
+        found += strlen(AGENT_RELEASE_PREFIX);
+        (void)snprintf(release, STATUS_WORD_BYTES, "%.*s", (int)(data + bytes - found), found);
+    } else {
+        const bool is_elf = bytes >= SELFMAG && memcmp(data, ELFMAG, SELFMAG) == 0;
+        text_copy(release, STATUS_WORD_BYTES, is_elf ? RELEASE_TEXT_FIRST : "");
+    }
+    munmap(data, bytes);
+    return true;
+}
+
 bool kernel_may_be_release(const char *kernel, const char *release)
 {
-    struct content content = {0};
-    bool may = strcmp(release, RELEASE_TEXT_FIRST) == 0 ||
-               (content_read(kernel, &content) &&
-                memmem(content.data, content.bytes, release, strlen(release) + 1) != NULL);
-    free(content.data);
-    return may;
+    char own[STATUS_WORD_BYTES];
+    return read_release(kernel, own) && (own[0] == 0 || strcmp(own, release) == 0);
+}
+
+bool kernel_is_before(const char *kernel, const char *release)
+{
+    char own[STATUS_WORD_BYTES];
+    return read_release(kernel, own) && own[0] != 0 && strverscmp(own, release) < 0;
 }
 
 /* By what it would answer on its management port. */
@@ -82,7 +114,7 @@ bool kernel_lacks_vlan(const char *kernel)
 
 bool kernel_lacks_offline(const char *kernel)
 {
-    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "network reach ");
+    return kernel_is_before(kernel, "0.18");
 }
 
 bool kernel_lacks_roster(const char *kernel)

@@ -34,6 +34,9 @@ MUST_CHECK bool kernel_has_text(const char *kernel, const char *text);
 /* False: that file is not the kernel of a node that reports `release`. */
 MUST_CHECK bool kernel_may_be_release(const char *kernel, const char *release);
 
+/* Is that file the kernel of a release before `release`, or an ELF file that names none? */
+MUST_CHECK bool kernel_is_before(const char *kernel, const char *release);
+
 /* False: it is of an earlier release, or no kernel of ours. */
 MUST_CHECK bool kernel_runs_linux(const char *kernel);
 

@@ -1,31 +1,33 @@
 #include "cluster-sim/command/upgrade/upgrade.h"
 
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/guard.h"
+#include "cluster-sim/command/history/history.h"
+#include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/state/sizes.h"
-#include "cluster-sim/command/upgrade/releases.h"
 #include "cluster-sim/command/upgrade/upgrade_finalize.h"
 #include "cluster-sim/command/upgrade/upgrade_metal.h"
+#include "cluster-sim/command/upgrade/upgrade_restart.h"
 #include "cluster-sim/command/upgrade/upgrade_world.h"
 #include "include/release.h"
 
 static const struct command_option to_option = {
     "--to", "KERNEL",
-    .help = "another kernel; DIR/kernel.before is the one from before the last upgrade",
+    .help = "another kernel, of this release or the previous one; DIR/kernel.before is the one "
+            "from before the last upgrade",
     .fallback = "this command's kernel"};
 static const struct command_option finalize_option = {
     "--finalize", .help =
@@ -67,12 +69,10 @@ static bool is_changed(const struct rolling *rolling, unsigned node)
                : runs(rolling->cluster, node, rolling->cluster->kernel);
 }
 
-/* A node gets its confinement when it starts, and so its guard beside an old background process. */
+/* A node gets its confinement when it starts. */
 static bool is_upgraded(const struct rolling *rolling, unsigned node)
 {
-    return is_changed(rolling, node) && !status.nodes[node].is_restart_due &&
-           (!placement_of(rolling->cluster)->has_switch || guard_is_wired(node) ||
-            !guard_is_needed(NULL));
+    return is_changed(rolling, node) && !status.nodes[node].is_restart_due;
 }
 
 /* Also to a node that was down anyway. */
@@ -101,21 +101,16 @@ static struct rolling change_to(struct cluster *cluster, const char *kernel)
 
 /* --- The whole way --- */
 
-static bool fits(const struct cluster *cluster, const char *kernel, char reason[REASON_BYTES_MAX])
+static bool would_go_online(const struct cluster *cluster, const char *kernel)
 {
-    return sizes_fit_unpaged(cluster, reason) || !kernel_lacks_paging(kernel);
+    return placement_of(cluster)->has_agents && cluster->hosts.reach == HOSTS_OFFLINE &&
+           kernel_lacks_offline(kernel);
 }
 
-static bool lacks_roster(const struct cluster *cluster, const char *kernel)
+static bool may_return_to(const struct cluster *cluster, const char *kernel)
 {
-    return (cluster->generation != 0 || status_newest_roster(&status)->generation != 0) &&
-           kernel_lacks_roster(kernel);
-}
-
-static bool is_ruled_out(const struct cluster *cluster, const char *kernel)
-{
-    return (status_is_finalized(cluster, &status) && kernel_lacks_finalize(kernel)) ||
-           lacks_roster(cluster, kernel);
+    return access(kernel, R_OK) == 0 && !kernel_is_before(kernel, RELEASE_PREVIOUS_TEXT) &&
+           !would_go_online(cluster, kernel);
 }
 
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
@@ -196,11 +191,7 @@ static enum outcome go_back(struct cluster *cluster, const struct rolling *faile
     if (is_metal && status.nodes[node].host_silent) {
         return fail_silent(cluster, node);
     }
-    char reason[REASON_BYTES_MAX];
-    if (access(previous_kernel_path(), R_OK) != 0 ||
-        !fits(cluster, previous_kernel_path(), reason) ||
-        is_ruled_out(cluster, previous_kernel_path()) ||
-        !releases_may_run(cluster, previous_kernel_path()) ||
+    if (!may_return_to(cluster, previous_kernel_path()) ||
         !upgrade_metal_may_run(failed, previous_kernel_path())) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "node %u is unhealthy under the new kernel: %s; the others keep "
@@ -242,94 +233,28 @@ static void report_done(const struct cluster *cluster, bool changed)
         return;
     }
     printf("all nodes run release %s\n", release);
-    if (access(KERNEL_BEFORE, R_OK) == 0 && !is_ruled_out(cluster, KERNEL_BEFORE)) {
+    if (may_return_to(cluster, KERNEL_BEFORE)) {
         progress("to go back: %s upgrade %s --to %s/" KERNEL_BEFORE, command_name(), cluster->shown,
                  cluster->shown);
     }
 }
 
-static void suggest_finalize(const struct cluster *cluster)
+static enum outcome check_kernel(const struct cluster *cluster, const char *path)
 {
-    if (status.nodes[cluster_first_node(cluster)].can_finalize &&
-        !status_is_finalized(cluster, &status)) {
-        progress("for faster writes, once you need no release before 0.12: "
-                 "%s upgrade %s --finalize",
-                 command_name(), cluster->shown);
-    }
-}
-
-static void report_old_background(const struct cluster *cluster)
-{
-    pid_t pid;
-    if (!guard_is_needed(&pid)) {
-        return;
-    }
-    progress("the background process is still that of release 0.2.0, as it holds the open "
-             "connections");
-    if (!placement_of(cluster)->has_switch) {
-        progress("it lets the worlds of clusters on this machine that are not upgraded use this "
-                 "cluster's terminal; upgrade those, or replace it, which ends its connections: "
-                 "kill %ld; %s start %s",
-                 (long)pid, command_name(), cluster->shown);
-    } else {
-        progress("a guard at each node now keeps worlds out of terminals, and slows the network "
-                 "a little; to replace both, which ends all connections: %s stop %s; %s start %s",
-                 command_name(), cluster->shown, command_name(), cluster->shown);
-    }
-}
-
-static enum outcome check_fit(const struct cluster *cluster)
-{
-    char reason[REASON_BYTES_MAX];
-    if (lacks_roster(cluster, KERNEL_NEXT)) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "upgrade refused: the cluster's nodes or keys have changed, so releases "
-            "before 0.14 cannot read its disks; nothing was changed; to use that "
-            "release, restore a backup with it");
-    }
-    if (is_ruled_out(cluster, KERNEL_NEXT)) {
+    if (kernel_is_before(KERNEL_NEXT, RELEASE_PREVIOUS_TEXT)) {
         return outcome_fail(OUTCOME_FAILED,
-                            "upgrade refused: the cluster is finalized, so releases before 0.12 "
-                            "cannot read its disks; nothing was changed; to use that release, "
-                            "restore a backup with it");
+                            "upgrade refused: %s is no kernel of release " RELEASE_PREVIOUS_TEXT
+                            " or later, and a cluster cannot go back further; nothing was "
+                            "changed; see \"Removals\" of 0.18.0 in CHANGELOG.md",
+                            path);
     }
-    if (cluster->hosts.vlan.id != 0 && kernel_lacks_vlan(KERNEL_NEXT)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "upgrade refused: the world has a VLAN, which needs release 0.13; "
-                            "nothing was changed; to remove it: %s vlan %s none",
-                            command_name(), cluster->shown);
-    }
-    if (placement_of(cluster)->has_agents && cluster->hosts.reach == HOSTS_OFFLINE &&
-        kernel_lacks_offline(KERNEL_NEXT)) {
+    if (would_go_online(cluster, KERNEL_NEXT)) {
         return outcome_fail(OUTCOME_FAILED,
                             "upgrade refused: releases before 0.18 cannot keep a clone offline; "
                             "nothing was changed; to connect it: %s network set %s --online",
                             command_name(), cluster->shown);
     }
-    if (cluster->cores > 1 && kernel_lacks_cores(KERNEL_NEXT)) {
-        progress("warning: that release uses one core of each node, and fixed election timers; the "
-                 "cluster keeps its setting of %u for a later upgrade",
-                 cluster->cores);
-    }
-    return fits(cluster, KERNEL_NEXT, reason)
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED,
-                              "upgrade refused: that release keeps the whole world in memory, and "
-                              "this one does not fit: %s; nothing was changed; see: %s help resize",
-                              reason, command_name());
-}
-
-/* The three numbers of a release as one, for comparing. */
-static unsigned long release_rank(const char *text)
-{
-    unsigned long rank = 0;
-    for (unsigned part = 0; part < 3; part++) {
-        char *end;
-        rank = rank << 8 | strtoul(text, &end, 10);
-        text = *end == '.' ? end + 1 : end;
-    }
-    return rank;
+    return OUTCOME_OK;
 }
 
 /* A workstation with an older command must not downgrade the nodes unasked. */
@@ -337,8 +262,7 @@ static enum outcome check_not_older(const struct cluster *cluster, const char *k
 {
     FOR_EACH_NODE (node, cluster->members) {
         const char *release = status.nodes[node].release;
-        if (release_rank(release) > release_rank(RELEASE_TEXT) &&
-            kernel_may_be_release(kernel, RELEASE_TEXT)) {
+        if (strverscmp(release, RELEASE_TEXT) > 0 && kernel_may_be_release(kernel, RELEASE_TEXT)) {
             return outcome_fail(OUTCOME_FAILED,
                                 "upgrade refused: node %u runs release %s, and this command is of "
                                 "the older release " RELEASE_TEXT "; install the newer one here; "
@@ -347,6 +271,22 @@ static enum outcome check_not_older(const struct cluster *cluster, const char *k
         }
     }
     return OUTCOME_OK;
+}
+
+static enum outcome change_nodes(struct rolling *change)
+{
+    const struct cluster *cluster = change->cluster;
+    if (status.state == CLUSTER_STOPPED || release_find_old_nodes(cluster, &status) != 0) {
+        TRY(upgrade_restart_nodes(change));
+        return rolling_run(change);
+    }
+    TRY(upgrade_restart_background(cluster));
+    if (rolling_next(change) != 0 && status.leader != 0) {
+        (void)history_keep_undo(cluster, "upgrade");
+    } else if (rolling_next(change) != 0) {
+        progress("no restore point is kept before this upgrade: no node leads");
+    }
+    return rolling_run(change);
 }
 
 static enum outcome upgrade(struct cluster *cluster, const char *named)
@@ -361,19 +301,15 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be rebuilt meanwhile */
     struct rolling change = change_to(cluster, KERNEL_NEXT);
     change.is_changed = is_upgraded;
+    TRY(check_kernel(cluster, path));
     TRY(upgrade_metal_check(&change, named != NULL));
-    TRY(check_fit(cluster));
     is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);
-    TRY(keep_previous_kernel(cluster));
-    enum outcome outcome = OUTCOME_OK;
+    TRY(release_find_old_nodes(cluster, &status) == 0 ? keep_previous_kernel(cluster) : OUTCOME_OK);
     bool changed = status.state != CLUSTER_OK || rolling_next(&change) != 0;
     FOR_EACH_NODE (node, cluster->members) {
         changed |= status.nodes[node].kernel.is_trial;
     }
-    if (rolling_next(&change) != 0) {
-        outcome = releases_prepare(cluster, &status, KERNEL_NEXT);
-    }
-    outcome = outcome == OUTCOME_OK ? rolling_run(&change) : outcome;
+    enum outcome outcome = change_nodes(&change);
     if (change.blamed != 0) {
         outcome = go_back(cluster, &change);
     }
@@ -385,8 +321,6 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     if (outcome == OUTCOME_OK) {
         TRY(upgrade_metal_finish(&change));
         report_done(cluster, changed);
-        suggest_finalize(cluster);
-        report_old_background(cluster);
         /* If the world refuses the new code, a repetition cannot finish that either. */
         outcome = cluster->world_program == BOOT_WORLD_LINUX ? upgrade_world(cluster, &status)
                                                              : OUTCOME_OK;
@@ -405,13 +339,18 @@ enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
         (void)snprintf(options, sizeof options, " --to %s", word);
         TRY(operation_claim_repair(cluster, "upgrade")); /* it may be a rollback */
     }
-    enum outcome outcome = rolling_begin(cluster, &status, "upgrade",
-                                         "it takes the release of the command that starts it");
-    if (outcome == OUTCOME_OK) {
-        outcome = upgrade(cluster, named);
-        unlink(KERNEL_NEXT);
-        cluster->kernel = NULL;
-    }
+    TRY(background_process_prepare(cluster));
+    status_collect(cluster, &status);
+    TRY(release_require_agents(cluster, "upgrade"));
+    const bool has_old_nodes = release_find_old_nodes(cluster, &status) != 0;
+    /* Until they are upgraded, no other unfinished change can be finished. */
+    TRY(has_old_nodes ? operation_claim_repair(cluster, "upgrade") : OUTCOME_OK);
+    const bool may_be_stopped =
+        has_old_nodes || operation_is_unfinished(cluster, cluster->members, OPERATION_UPGRADE);
+    TRY(rolling_begin(cluster, &status, "upgrade", may_be_stopped ? NULL : "first start it"));
+    const enum outcome outcome = upgrade(cluster, named);
+    unlink(KERNEL_NEXT);
+    cluster->kernel = NULL;
     return outcome;
 }
 
@@ -430,9 +369,11 @@ const struct command cmd_upgrade = {
     .name = "upgrade",
     .form = "DIR [OPTIONS]",
     .summary = "upgrade a running cluster to this command's release",
-    .details = "Restarts one node at a time, then updates the world's code. Programs keep running "
-               "and connections stay open. If it is interrupted, run it again. On hosts, install "
-               "the new package there first.",
+    .details =
+        "Restarts one node at a time, then updates the world's code. Programs keep running "
+        "and connections stay open. If it is interrupted, run it again. On hosts, install "
+        "the new package there first. Nodes before release " RELEASE_PREVIOUS_TEXT " all restart "
+        "at once: programs continue, but connections may end.",
     .options = {&to_option, &finalize_option},
     .example = "upgrade demo",
     .refresh = REFRESH_ALWAYS,

@@ -3,8 +3,8 @@
  * Nodes restart with the new kernel one at a time (rolling.h); one that is already down goes first.
  * The only state is which kernel each node runs, so the next call resumes an interrupted upgrade.
  * If a node stays unhealthy, all roll back to DIR/kernel.before. The cluster's background process
- * (its switch and port forwards, network/background.h) keeps running, with its connections; that of
- * release 0.2.0 lacks an access check, so each node then gets a packet filter (nodes/guard.h). */
+ * (its switch and port forwards, network/background.h) keeps running, with its connections.
+ * Parts that are older than the previous release restart at once instead (upgrade_restart.h). */
 #ifndef EIDOLON_COMMAND_UPGRADE_H
 #define EIDOLON_COMMAND_UPGRADE_H
 

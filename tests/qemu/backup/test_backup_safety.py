@@ -203,6 +203,7 @@ class EarlierRelease(Safety):
                                           release=compat.RELEASE_0_14_1)
         self.back_up_beside(cluster.old, "resize", "--size", "1G")
         self.assert_resized_world_is_restored()
+        cluster.command("upgrade", timeout_s=600)
         self.report(cluster.directory, "single")
         self.assert_not_created(cluster.directory, "unmounted")
         self.assertIsNotNone(self.add(cluster)["parent"])
@@ -225,4 +226,5 @@ class EarlierRelease(Safety):
         self.assertEqual(status.returncode, DEGRADED)
         self.assertIn("cold reboot is unfinished: only restore point", status.stdout)
         self.assertIn(" degraded ", eidolon("list", environment=cluster.environment).stdout)
+        cluster.stop()
         self.assertExit(self.backup(cluster.directory, "single"), DEGRADED, "saving restore point")

@@ -304,13 +304,12 @@ class Interrupted(VaultCase):
 @slow
 @compat.needs_compat
 class EarlierRelease(TestCase):
-    def test_crashed_world_of_0_8_5_is_read_upgraded_and_rebooted(self):
+    def test_crashed_world_of_0_8_5_is_upgraded_read_and_rebooted(self):
         cluster = compat.released_cluster(self, "--system", "small", release=compat.RELEASE_0_8_5)
         shell(cluster.old, SERVICE)
         crash(cluster.old)
-        self.assertEqual(cluster.command("get", "/root/diary", "-"), "start\n")
-        self.assertExit(reboot(cluster), FAILED, "upgrade")
         self.assertExit(cluster.try_command("upgrade", timeout_s=600), DEGRADED, "--cold")
+        self.assertEqual(cluster.command("get", "/root/diary", "-"), "start\n")
         self.assertExit(reboot(cluster), OK)
         self.assertEqual(shell(cluster, "cat /root/diary"), "start\nstart\n")
         cluster.execute("root.things = [1, 2]")  # in that release's Python

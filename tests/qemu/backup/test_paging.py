@@ -3,10 +3,9 @@
 import os
 import re
 
-import compat
 import faults
 import large_files
-from lab import DEGRADED, FAILED, OK, Cluster, TestCase, eidolon, wait_until
+from lab import DEGRADED, OK, Cluster, TestCase, eidolon, wait_until
 from sets import slow
 
 SIZES = {"size": "320M", "memory": 163}
@@ -87,16 +86,6 @@ class LargerThanMemory(PagingCase):
         self.assertAlmostEqual(total / (100 << 30), 1, delta=0.1)
         large_files.verify(cluster, "/first", 4)
         large_files.verify(cluster, "/more", 16)
-
-    @compat.needs_compat
-    def test_release_without_paging_is_refused_before_any_change(self):
-        cluster = compat.released_cluster(self, "--nodes", 1, "--size", SIZES["size"], "--memory",
-                                          SIZES["memory"], release=compat.RELEASE_0_8_5)
-        older = compat.older_kernel(self)["EIDOLON_KERNEL"]
-        pid = cluster.node(1)["pid"]
-        self.assertExit(cluster.try_command("upgrade", "--to", older), FAILED,
-                        "does not fit", "--memory 460", "nothing was changed")
-        self.assertEqual(cluster.node(1)["pid"], pid)
 
 
 @slow

@@ -229,11 +229,3 @@ class EarlierRelease(lab.TestCase):
             self.assertEqual(cluster.execute("print(6 * 7)"), "42\n")
             self.assertEqual(len(os.listdir(os.path.join(cluster.directory, "ssh"))), 3)
             self.assertExit(cluster.try_command("ssh"), FAILED, "older release", "eidolon attach")
-
-    def test_a_kernel_that_knows_no_ssh_boots_with_the_keys_behind_its_configuration(self):
-        folder = self.folder()
-        compat.unpack("kernel.elf", folder)
-        kernel = os.path.join(folder, "kernel.elf")
-        cluster = self.cluster(nodes=1, environment={"EIDOLON_KERNEL": kernel})
-        self.assertEqual(cluster.execute("print(6 * 7)"), "42\n")
-        self.assertExit(cluster.try_command("ssh"), FAILED, "older release", "eidolon attach")

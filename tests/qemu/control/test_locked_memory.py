@@ -104,8 +104,10 @@ class LockedMemory(LockingTest):
 class EarlierRelease(LockingTest):
     @compat.needs_compat
     def test_locks_from_before_an_upgrade_take_effect(self):
-        self.begin(compat.released_cluster(self, "--nodes", "1", "--system", "small",
-                                           "--size", "1G", release=compat.RELEASE_0_8_5))
+        cluster = compat.released_cluster(self, "--nodes", "1", "--system", "small",
+                                          "--size", "1G", release=compat.RELEASE_0_8_5)
+        self.begin(cluster.old)
+        self.plant = cluster
         self.plant.command("upgrade")
         self.write_more_than_the_cache()
         self.assert_resident("after an upgrade")

@@ -109,17 +109,15 @@ class Proof(ChecksumsCase):
 @release
 @earlier_releases.needs(RELEASE_0_13)
 class EarlierRelease(ChecksumsCase):
-    def test_its_world_gets_cores_and_its_kernel_resumes_lent_threads(self):
+    def test_its_world_gets_cores(self):
         self.compile("checksums")
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=RELEASE_0_13)
-        cluster.command("put", self.app, "--to", "/app")
+        cluster.old.command("put", self.app, "--to", "/app")
         cluster.command("upgrade")
         cluster.command("resize", "--cores", 2)
         self.launch(cluster, "c")
         self.await_loan(cluster, 1)
-        cluster.command("upgrade", "--to", os.path.join(cluster.directory, "kernel.before"))
-        self.assert_as_on_linux(cluster, "c")
         self.assertIn("its programs kept running", cluster.command("upgrade", "--to", OTHER_KERNEL))
         self.await_loan(cluster, 1)
         self.assert_as_on_linux(cluster, "c")

@@ -4,15 +4,12 @@ import os
 import pathlib
 import tempfile
 
-import compat
-import earlier_releases
 import host_site
 import lab
 import metal
 from lab import FAILED, OK, USAGE, wait_until
-from sets import release
+from sets import on_qemu, release
 
-RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 VIEW = """
 cd /sys/devices/system/cpu
 nproc; grep -c ^processor /proc/cpuinfo; grep -c '^cpu[0-9]' /proc/stat; echo cpu[0-9]* | wc -w
@@ -107,29 +104,14 @@ class Local(lab.TestCase):
 
 
 @release
-@earlier_releases.needs(RELEASE_0_13)
+@on_qemu
 class Host(host_site.Site):
-    def test_resize_needs_this_release_and_outlives_a_rollback(self):
+    def test_a_nodes_own_cores_outlive_a_resize(self):
         host = self.add_host("a")
-        older = pathlib.Path(compat.released_command(self.place, RELEASE_0_13))
-        (kernel,) = (self.place / "usr").rglob("kernel.elf")
-        (self.place / "bin/eidolon").unlink()
-        (self.place / "bin/eidolon").symlink_to(older)
         self.create("plant", [host])
         self.done("deploy", "plant")
         self.wait_state("plant")
-        self.assertExit(self.eidolon("resize", "plant", "--cores", 3), FAILED, "agent", "0.14")
-        self.assertNotIn("cores", (self.place / "plant/cluster").read_text())
-
-        older.unlink()
-        older.symlink_to(lab.EIDOLON)
-        self.restart(host)
         self.done("resize", "plant", "--cores", 3)
-        self.await_cores(3, 3)
-        self.assertExit(self.eidolon("upgrade", "plant", "--to", kernel), OK, "uses one core")
-        self.await_cores(3, 1)
-        self.assertExit(self.eidolon("resize", "plant", "--cores", 2), FAILED, "need release 0.14")
-        self.done("upgrade", "plant")
         self.await_cores(3, 3)
 
         self.done("node", "set", "plant", 1, "--cores", 2)

@@ -7,15 +7,12 @@ import shutil
 import signal
 import struct
 
-import compat
-import earlier_releases
 import host_site
 import hosts
 import lab
 import test_fleet_members
 from lab import DEGRADED, FAILED, OK, USAGE
 from sets import release, slow
-from test_older_agent import MixedReleases
 
 TIMERS_OFFSET = 48  # of struct boot_config
 
@@ -246,38 +243,3 @@ class TwoDirectories(host_site.Site):
         self.assertExit(self.eidolon("upgrade", "copy"), FAILED, "drained")
         self.done("node", "start", "copy", 3)
         self.wait_state("plant")
-
-
-class With0141(MixedReleases):
-    OPTIONS = ("--system", "small", "--size", "512M")
-    OLDER = compat.RELEASE_0_14_1
-
-    def change_settings(self):
-        self.wait_state("ok")
-        self.done("network", "set", self.directory, "--resolver", "198.51.100.53", timeout=300)
-        self.done("vlan", self.directory, "20:192.0.2.5/24", timeout=300)
-        self.done("resize", self.directory, "--size", "1G", timeout=300)
-        self.wait_state("ok")
-        with open(f"{self.files(self.hosts[0])}/cluster") as file:
-            lines = set(file.read().splitlines())
-        self.assertLessEqual(
-            {"resolver 198.51.100.53", "vlan 20:192.0.2.5/24", "world_memory_mib 1024"}, lines)
-
-
-@release
-@earlier_releases.needs(compat.RELEASE_0_14_1)
-class AgentOf0141(With0141):
-    def test_settings_change_except_for_the_timers(self):
-        self.change_settings()
-        self.assertExit(self.eidolon("network", "set", self.directory, "--heartbeat", "20"),
-                        FAILED, "older than release 0.16")
-        self.wait_state("ok")
-
-
-@release
-@earlier_releases.needs(compat.RELEASE_0_14_1)
-class CommandOf0141(With0141):
-    AGENT_IS_OLDER = False
-
-    def test_settings_change(self):
-        self.change_settings()

@@ -103,9 +103,6 @@ class Outlives(Site):
         self.install_new_package((a, b, c))
         self.wait_state("plant")
         self.done("upgrade", "plant")
-        self.assertExit(self.eidolon("node", "replace", "plant", a.address, d.address), lab.FAILED,
-                        "--finalize")
-        self.done("upgrade", "plant", "--finalize")
         self.assert_counts()
 
         self.replace(a, d, "joins", self.kill_leader)

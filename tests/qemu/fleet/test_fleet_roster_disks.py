@@ -5,17 +5,14 @@ import pathlib
 import shutil
 import tempfile
 
-import compat
-import earlier_releases
-from lab import Cluster, TestCase, wait_until
-from sets import release
+from lab import TestCase, wait_until
+from sets import on_qemu, release
 
-RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 COPY_OFFSETS = 48 * 4096, 50 * 4096
 
 
 @release
-@earlier_releases.needs(RELEASE_0_13)
+@on_qemu
 class RosterDisks(TestCase):
     def test_a_node_gets_in_only_with_a_roster_that_has_its_key(self):
         self.plant = self.cluster(system="small", heartbeat=100, election_timeout=1500)
@@ -25,7 +22,6 @@ class RosterDisks(TestCase):
         self.plant.command("node", "set", "--spare-after", 70)
         self.await_status("roster generation 1 ")
         self.plant.kill(self.number)
-        self.check_older_kernel_refuses_the_disk()
         self.check_lost_copies_are_rebuilt()
         self.check_replaced_node_halts()
 
@@ -44,13 +40,6 @@ class RosterDisks(TestCase):
         self.await_status(reason)
         self.plant.kill(self.number)
         self.assertEqual(self.disk_hash(), before)
-
-    def check_older_kernel_refuses_the_disk(self):
-        package = self.enterContext(tempfile.TemporaryDirectory())
-        compat.released_command(package, RELEASE_0_13)
-        (kernel,) = pathlib.Path(package).rglob("kernel.elf")
-        older = Cluster(self.plant.directory, {"EIDOLON_KERNEL": str(kernel)})
-        self.assert_start_writes_nothing(older, "another version")
 
     def check_lost_copies_are_rebuilt(self):
         with open(self.files / "disk.img", "r+b") as disk:

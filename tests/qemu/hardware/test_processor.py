@@ -30,10 +30,8 @@ def model(cluster, node):
 
 @release
 class Processor(TestCase):
-    @compat.needs_compat
-    def test_a_cluster_of_an_older_release_gets_it_node_by_node_and_its_world_goes_on(self):
-        any_processor = altered_hardware(GREATER)
-        cluster = self.cluster(environment={**any_processor, **compat.older_kernel(self)})
+    def test_a_cluster_on_another_model_gets_it_node_by_node_and_its_world_goes_on(self):
+        cluster = self.cluster(environment=altered_hardware(GREATER))
         cluster.execute(programs.CALM_COUNTER)
         address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
         client = CounterClient((address, int(port)))

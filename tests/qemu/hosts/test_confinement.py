@@ -5,6 +5,7 @@ import pathlib
 import shutil
 import socket
 import subprocess
+from unittest import mock
 
 import compat
 import earlier_releases
@@ -287,7 +288,8 @@ class EarlierRelease(Services):
             self.assertExit(self.client.run(self.old, *words, env=self.environment, input="",
                                             cwd=self.place, timeout=400), OK)
         self.wait_state("plant")
-        self.serve_echo("plant")
+        with mock.patch.object(lab, "EIDOLON", self.old):
+            self.serve_echo("plant")
         self.connection = self.connect_echo("plant")
         (self.unit,) = (self.files(self.host) / "units").glob("*.service")
         for new, old in ((lab.EIDOLON, self.old),
@@ -320,15 +322,3 @@ class EarlierRelease(Services):
         self.replace_agent()
         self.assertIn("Nice=1\n", self.unit.read_text())
         self.assert_confines("upgrade")
-
-    def test_upgrade_restarts_a_node_that_got_its_kernel_before_the_package(self):
-        self.done("upgrade", "plant")
-        self.replace_agent()
-        self.assert_confines("upgrade")
-
-    def test_deploy_confines_qemu_after_the_package(self):
-        self.replace_agent()
-        self.assert_confines("deploy")
-
-    def test_deploy_replaces_an_agent_that_still_runs(self):
-        self.assert_confines("deploy")

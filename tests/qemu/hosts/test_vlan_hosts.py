@@ -1,14 +1,11 @@
 """A world on hosts with a second address on a VLAN (docs/networking.md), and a device there."""
 
-import glob
 import os
 import shutil
 import socket
 import struct
 import subprocess
 
-import compat
-import earlier_releases
 import lab
 from sets import on_qemu, release
 from test_hosts import Hosts
@@ -18,7 +15,6 @@ from wire import BROADCAST, udp_frame
 OWN, DEVICE, SUBNET = "192.168.20.5", "192.168.20.9", "192.168.20.255"
 SETTING = f"20:{OWN}/24"
 DEADLINE_S = 60
-OLDER = earlier_releases.commits()["0.11.0"]
 
 # Writes a counter to a Modbus register, from a network namespace on the containers' bridge.
 POLL = f"""
@@ -183,23 +179,3 @@ class Change(Field):
                          ["eth0", "lo"])
         self.command("stop", copy)
         self.answer_requests()
-
-
-@release
-@earlier_releases.needs(OLDER)
-class OlderRelease(Field):
-    def make(self):
-        command = compat.released_command(self.place, OLDER)
-        self.kernel, = glob.glob(f"{self.place}/usr/**/kernel.elf", recursive=True)
-        self.assertExit(self.client.run(command, "create", self.directory, *self.place_of_world()),
-                        lab.OK)
-
-    def test_vlan_needs_an_upgrade_and_then_rules_out_a_rollback(self):
-        self.assertExit(self.client.run(lab.EIDOLON, "vlan", self.directory, SETTING),
-                        lab.FAILED, "needs release 0.13")
-        self.command("upgrade", self.directory)
-        self.command("vlan", self.directory, SETTING)
-        self.start_polling()
-        self.assertEqual(self.ask("print(open('/sys/class/net/eth1/mtu').read())"), "1500")
-        back = self.client.run(lab.EIDOLON, "upgrade", self.directory, "--to", self.kernel)
-        self.assertExit(back, lab.FAILED, "has a VLAN")

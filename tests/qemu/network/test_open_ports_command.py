@@ -6,7 +6,7 @@ import os
 import compat
 import earlier_releases
 import lab
-from lab import FAILED, OK, USAGE, TestCase, eidolon
+from lab import OK, USAGE, TestCase, eidolon
 from scenario import covers
 from sets import on_qemu, slow
 from wire import Tap, segment_of, tcp_frame
@@ -94,12 +94,9 @@ class Lasting(Ports):
         self.assertEqual((self.ports(restored), self.answering(restored)), ("80/tcp\n", [80]))
 
     @earlier_releases.needs(compat.RELEASE_0_14_1)
-    def test_an_older_world_says_so_and_takes_a_list_after_an_upgrade(self):
+    def test_an_older_world_takes_a_list_after_an_upgrade(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=compat.RELEASE_0_14_1)
-        for rules in [], ["80"]:
-            self.assertExit(eidolon("network", "ports", cluster.directory, *rules), FAILED,
-                            "too old", "upgrade")
         cluster.command("upgrade", timeout_s=600)
         self.assertEqual((self.ports(cluster), self.answering(cluster)), ("all\n", [80, 81]))
         self.ports(cluster, "80")

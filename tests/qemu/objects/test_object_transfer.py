@@ -221,7 +221,6 @@ class EarlierWorlds(TestCase):
     def test_a_small_world_of_0_8_5_gets_this_python_while_linux_programs_continue(self):
         cluster = self.start("f4ef73b", SHOP + "os.chmod('/shop/first', 0o660)")
         cluster.old.execute(LOOP, session="loop")
-        self.assertExit(cluster.try_command("object", "upgrade"), FAILED, "first:")
         self.assertIn("object upgrade", cluster.command("upgrade", timeout_s=600))
         own = "/usr/lib/python3/dist-packages/eidolon.py"
         shell(cluster, f"mkdir -p {os.path.dirname(own)}; echo mine > {own}")

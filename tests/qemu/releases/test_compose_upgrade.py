@@ -23,8 +23,9 @@ VOLUMES = "/unnamed/1 /db/1"
 class OldApplication(lab.TestCase):
     @slow
     def test_it_keeps_its_data_and_is_protected(self):
-        def inside(line):
-            return cluster.command("shell", "--service", "web", "--", "sh", "-c", line).split()
+        def inside(line, world=None):
+            return (world or cluster).command("shell", "--service", "web", "--", "sh", "-c",
+                                              line).split()
 
         top = Project(self.folder()).directory
         (top / "old/app").mkdir(parents=True)
@@ -35,7 +36,7 @@ class OldApplication(lab.TestCase):
                                           release=compat.RELEASE_0_8_5)
         cluster.environment = cluster.old.environment = {"XDG_CACHE_HOME": str(top)}
         cluster.old.command("up", project.describe(SERVICES, volumes={"db": {}, "cache": {}}))
-        inside(f"echo live | tee {BINDS} {VOLUMES}")
+        inside(f"echo live | tee {BINDS} {VOLUMES}", cluster.old)
         cluster.command("upgrade")
 
         self.assertExit(cluster.try_command("down", project.file, "cache", "--volumes"), OK,
@@ -55,32 +56,6 @@ class OldApplication(lab.TestCase):
         cluster.command("up", moved)
         self.assertEqual(inside(f"cat {BINDS} /photos/index; find /unnamed /db -type f"),
                          ["live"] * 3 + ["edited"])
-
-    def test_compose_controls_it_without_an_upgrade(self):
-        def compose(line):
-            return cluster.command("compose", *line.split(), folder=project.directory).split()
-
-        project = Project(self.folder())
-        cluster = compat.released_cluster(self, "--system", "small", "--nodes", 1, "--size", "1G",
-                                          release=compat.RELEASE_0_8_5)
-        cluster.environment = cluster.old.environment = project.environment
-        cluster.old.command("up", project.describe({"db": {}, "web": {}}))
-        compose("stop -t0 web")
-        self.assertEqual(compose("ps --services"), ["db"])
-        for line in "restart db", "start --wait", "pull":
-            compose(line)
-        self.assertEqual(cluster.command("shell", "--service", "web", "--", "wget", "-qO-", "db"),
-                         "db\n")
-        file = project.describe({"db": {}, "web": {"cap_add": ["NET_ADMIN"]}})
-        self.assertExit(cluster.try_command("up", file), FAILED, "cannot confine", "upgrade")
-        project.describe({"db": {"container_name": "sql"}, "web": {}},
-                         networks={"default": {"internal": True}})
-        result = cluster.try_command("compose", "-f", file, "up", "-d", "web")
-        self.assertExit(result, OK, "not isolated", "upgrade")
-        self.assertNotIn("stopping", result.stderr)
-        self.assertEqual(compose("exec -T web wget -qO- sql"), ["db"])
-        compose("down -t0 --rmi all")
-        self.assertEqual(compose("ps -aq"), [])
 
     def test_its_containers_restart_once_at_the_next_up_and_keep_their_files(self):
         def inside(service, line):

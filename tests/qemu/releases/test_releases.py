@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 import compat
+import earlier_releases
 import fakes
 import lab
 import programs
@@ -24,6 +25,11 @@ NEW_KERNEL = os.path.join(lab.ROOT, "build", "kernel.elf")
 def own_release():
     """Of the command, and so of the kernel beside it."""
     return lab.eidolon("--version").stdout.split()[1]
+
+
+def counter_client(cluster):
+    address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
+    return CounterClient((address, int(port)))
 
 
 class Installation:
@@ -236,30 +242,25 @@ class StoredByAnEarlierRelease(unittest.TestCase):
 
 
 @release
-@compat.needs_compat
-class MixedReleases(unittest.TestCase):
+@earlier_releases.needs(compat.PREVIOUS)
+class MixedReleases(lab.TestCase):
     """One client counts all the time: it sees no gap, no repeat and no line of a lost story."""
 
     def open(self, *old):
-        """The stored cluster of three nodes, running; those of `old` run release 0.1."""
-        self.cluster = StoredCluster("three", 3)
-        self.addCleanup(self.end)
-        self.environments = {node: {"EIDOLON_KERNEL": self.cluster.old_kernel} for node in old}
-        self.cluster.start()
-        for node in old:
+        """A cluster of the previous release, whose kernel only the nodes of `old` still run."""
+        self.cluster = compat.released_cluster(self, "--system", "small", release=compat.PREVIOUS)
+        self.previous = self.cluster.node(1)["release"]
+        kernel = compat.released_kernel(self.folder(), compat.PREVIOUS)
+        self.environments = {node: {"EIDOLON_KERNEL": kernel} for node in old}
+        for node in {1, 2, 3} - set(old):
             self.cluster.wait_ok()
             self.cluster.kill(node)
             self.start_node(node)
         self.cluster.wait_ok()
         self.cluster.execute(programs.CALM_COUNTER)
-        self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
+        self.client = counter_client(self.cluster)
         self.addCleanup(self.client.close)
         self.client.wait_more(10)
-
-    def end(self):
-        if not self._outcome.success:
-            self.cluster.explain()
-        self.cluster.remove()
 
     def start_node(self, node):
         self.cluster.environment = self.environments.get(node, {"EIDOLON_KERNEL": NEW_KERNEL})
@@ -295,16 +296,16 @@ class MixedReleases(unittest.TestCase):
 
     def test_one_old_node_among_new_ones_hosts_follows_and_joins(self):
         self.open(1)
-        self.assertReleases("0.1", own_release(), own_release())
+        self.assertReleases(self.previous, own_release(), own_release())
         self.kill_hosts(1, 2, 1)
         self.lose_disk(1, host=2)
         self.lose_disk(3, host=1)
         self.kill_hosts(3)
-        self.assertReleases("0.1", own_release(), own_release())
+        self.assertReleases(self.previous, own_release(), own_release())
 
     def test_a_cluster_changes_its_release_node_by_node_under_a_client(self):
         self.open(1, 2, 3)
-        self.assertReleases("0.1", "0.1", "0.1")
+        self.assertReleases(*[self.previous] * 3)
         for node in (3, 1, 2):
             del self.environments[node]
             self.kill_hosts(node)

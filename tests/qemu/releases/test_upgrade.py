@@ -3,24 +3,25 @@ import concurrent.futures
 import os
 import signal
 import subprocess
-import unittest
 
 import compat
+import earlier_releases
 import fakes
 import lab
 import programs
-from clients import CounterClient
-from compat import StoredCluster
 from lab import DEGRADED, FAILED, NO_QUORUM, OK
 from processes import Process, wait_for
-from sets import slow
-from test_releases import NEW, OLD, Installation, kernel_of, own_release
+from sets import release, slow
+from test_releases import NEW, OLD, Installation, counter_client, kernel_of, own_release
 
 BAD = b"a kernel that does not start"
 
 
 class UpgradeOfFakes(fakes.FakeTestCase):
     """Fake nodes: what counts is the kernel that their QEMU is given."""
+
+    def set_status(self, cluster, node, **facts):
+        super().set_status(cluster, node, **{"release": own_release(), **facts})
 
     def start(self, nodes):
         self.installation = Installation(self.folder(), OLD)
@@ -129,13 +130,33 @@ os.execv({fakes.FAKE_QEMU!r}, sys.argv)
     def test_a_node_whose_disk_a_newer_release_wrote_gets_that_release(self):
         cluster = self.start(1)
         with open(os.path.join(cluster.directory, "fake-status-of-newer"), "w") as file:
-            file.write(fakes.status_text(1, nodes=1))
+            file.write(fakes.status_text(1, nodes=1, release=own_release()))
         self.set_status(cluster, 1, nodes=1, leader=0, majority=0, voter=0, role="joining",
                         disk="foreign", reason="written by another version of this system")
         self.installation.rebuild(NEW)
         self.assertExit(self.run_command(cluster, "upgrade", "DIR"), OK)
         self.assertEqual(kernel_of(cluster, 1), NEW)
         self.assertEqual(cluster.status()["state"], "ok")
+
+    def test_nodes_that_are_too_old_all_restart_after_a_notice(self):
+        cluster = self.start(3)
+        for node in 1, 2, 3:
+            self.set_status(cluster, node, release="0.16.0")
+        self.installation.rebuild(NEW)
+        result = self.run_command(cluster, "upgrade", "DIR")
+        self.assertExit(result, OK)
+        self.assertRegex(result.stderr, "(?s)all of them will stop.*starting node 1")
+        self.assertEqual([kernel_of(cluster, node) for node in (1, 2, 3)], [NEW] * 3)
+
+    def test_a_restart_of_all_nodes_that_fails_is_finished_by_a_repetition(self):
+        cluster = self.start(1)
+        self.set_status(cluster, 1, nodes=1, release="0.16.0")
+        self.installation.rebuild(BAD)
+        self.assertExit(self.run_command(cluster, "upgrade", "DIR"), FAILED, "is unfinished")
+        self.set_status(cluster, 1, nodes=1)
+        self.installation.rebuild(NEW)
+        self.assertExit(self.run_command(cluster, "upgrade", "DIR"), OK)
+        self.assertEqual((kernel_of(cluster, 1), cluster.status()["state"]), (NEW, "ok"))
 
     def test_a_kernel_that_is_not_there_changes_nothing(self):
         cluster = self.start(1)
@@ -144,28 +165,7 @@ os.execv({fakes.FAKE_QEMU!r}, sys.argv)
         self.assertEqual(kernel_of(cluster, 1), OLD)
 
 
-@slow
-@compat.needs_compat
-class UpgradeFromAnEarlierRelease(unittest.TestCase):
-    """One client counts all the time: it sees no gap, no repeat and no line of a lost story."""
-
-    def setUp(self):
-        self.cluster = StoredCluster("three", 3)
-        self.addCleanup(self.end)
-        self.cluster.environment = {"EIDOLON_KERNEL": self.cluster.old_kernel}
-        self.cluster.start()
-        self.cluster.environment = {}
-        self.cluster.wait_ok()
-        self.cluster.execute(programs.CALM_COUNTER)
-        self.client = CounterClient(self.cluster.address(programs.COUNTER_PORT))
-        self.addCleanup(self.client.close)
-        self.client.wait_more(10)
-
-    def end(self):
-        if not self._outcome.success:
-            self.cluster.explain()
-        self.cluster.remove()
-
+class Interrupted(lab.TestCase):
     def upgrade_until(self, line, *words):
         """Begin an upgrade, and return when it says `line`."""
         command = subprocess.Popen([lab.EIDOLON, "upgrade", self.cluster.directory, *words],
@@ -183,6 +183,21 @@ class UpgradeFromAnEarlierRelease(unittest.TestCase):
     def assertReleases(self, *releases):
         found = [node["release"] for node in self.cluster.status()["nodes"]]
         self.assertEqual(found, list(releases))
+
+
+@release
+@earlier_releases.needs(compat.PREVIOUS)
+class UpgradeFromThePreviousRelease(Interrupted):
+    """One client counts all the time: it sees no gap, no repeat and no line of a lost story."""
+
+    def setUp(self):
+        self.cluster = compat.released_cluster(self, "--system", "small", release=compat.PREVIOUS)
+        self.cluster.wait_ok()
+        self.previous = self.cluster.node(1)["release"]
+        self.cluster.execute(programs.CALM_COUNTER)
+        self.client = counter_client(self.cluster)
+        self.addCleanup(self.client.close)
+        self.client.wait_more(10)
 
     def make_checkpoints(self):
         """Whatever this release adds to them is on each disk then."""
@@ -209,4 +224,36 @@ class UpgradeFromAnEarlierRelease(unittest.TestCase):
         before = os.path.join(self.cluster.directory, "kernel.before")
         self.cluster.command("upgrade", "--to", before, timeout_s=300)
         self.client.wait_more(10)
-        self.assertReleases(*["0.1"] * 3)
+        self.assertReleases(*[self.previous] * 3)
+
+
+@slow
+@earlier_releases.needs(compat.RELEASE_0_14_1)
+class UpgradeFromAnOlderRelease(Interrupted):
+    def test_all_nodes_restart_and_a_program_continues_although_the_command_is_killed(self):
+        cluster = self.cluster = compat.released_cluster(self, "--system", "small",
+                                                         release=compat.RELEASE_0_14_1)
+        program = compat.Program(cluster.old, "import os; own = os.getpid(); input('ready\\n')\n"
+                                              "print(own == os.getpid())")
+        self.assertEqual(program.read_line(cluster.old), "ready")
+        forward = cluster.old.forward(8000)
+        self.assertReleases(*["0.14.1"] * 3)
+        for words in ["start"], ["history"], ["resize", "--size", "1G"], ["compose", "ps"]:
+            self.assertExit(cluster.try_command(*words), FAILED, "only `status`, `stop` and",
+                            f"upgrade {cluster.directory}")
+
+        for line in "all of them will stop", "starting node 1", "starting node 2":
+            command = self.upgrade_until(line)
+            command.kill()
+            command.wait()
+        self.assertExit(cluster.try_command("upgrade", timeout_s=600), OK)
+        self.assertReleases(*[own_release()] * 3)
+        self.assertExit(cluster.try_command("status"), OK)
+        program.press_enter(cluster)
+        self.assertEqual(program.read_line(cluster), "True")
+        self.assertEqual(cluster.forward(8000), forward)
+        self.assertIn("upgrade", [point["kind"] for point in cluster.moments()])
+
+        kernel = compat.released_kernel(self.folder(), compat.RELEASE_0_14_1)
+        self.assertExit(cluster.try_command("upgrade", "--to", kernel), FAILED,
+                        "nothing was changed", "CHANGELOG.md")

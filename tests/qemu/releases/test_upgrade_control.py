@@ -18,9 +18,9 @@ class OldModule(TestCase):
     def test_upgrade_names_its_sessions_and_the_printed_commands_replace_it(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=compat.RELEASE_0_8_5)
-        cluster.execute(LOOP + "root.kept = 42")
-        cluster.execute("import control", session="idle")
-        cluster.execute("6 * 7", session="other")
+        cluster.old.execute(LOOP + "root.kept = 42")
+        cluster.old.execute("import control", session="idle")
+        cluster.old.execute("6 * 7", session="other")
         for _ in range(2):
             told = cluster.command("upgrade")
             self.assertEqual(sorted(re.findall(r"session (\S+) still runs the old", told)),
@@ -37,7 +37,7 @@ class OldModule(TestCase):
     def test_module_of_a_lower_revision_is_replaced_once_and_its_task_keeps_running(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=RELEASE_0_13)
-        cluster.execute(LOOP)
+        cluster.old.execute(LOOP)
         self.assertIn("`control` is updated", cluster.command("upgrade"))
         self.assertEqual(cluster.execute("print(scan.state())").strip(), "runs")
         cluster.execute(LOOP + "assert control._REVISION >= 1", session="new")

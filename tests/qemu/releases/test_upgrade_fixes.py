@@ -1,11 +1,10 @@
-"""A running cluster of 81bb865 gets the security fixes by `upgrade`, with its connections open."""
+"""A running cluster of 81bb865 gets the security fixes by `upgrade`."""
 
 import os
 import subprocess
 
 import compat
 from lab import OK, ROOT, START_S, TestCase, wait_until
-from processes import read_line
 from sets import release
 
 PROGRAMS = os.path.join(ROOT, "build", "tests", "linux")
@@ -34,30 +33,9 @@ class UpgradeFixes(TestCase):
     def shell(self, source):
         return self.running.try_command("shell", "--", "sh", "-c", source).stdout
 
-    def open_connection(self):
-        """`cat` in the world, by the old command."""
-        client = subprocess.Popen(
-            [self.running.old_command, "shell", self.running.directory, "--", "cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
-        self.addCleanup(client.communicate)
-        self.addCleanup(client.kill)
-        self.assert_echoes(client)
-        return client
-
-    def assert_echoes(self, client):
-        client.stdin.write(b"line\n")
-        self.assertEqual(read_line(client), b"line\n")
-
     def service_saw(self):
         """Its user id and its variable."""
         return wait_until(lambda: self.shell(SERVICE_SAW).split(), "the service runs")
-
-    def connect_to_service(self):
-        wait_until(lambda: ":8000 " in self.shell("netstat -ltn"), "the service listens")
-        connection = self.connect(self.running.forward(8000))
-        connection.send("before\n")
-        connection.wait_for("before\n")
-        return connection
 
     def assert_service_is_fixed_by_restart(self):
         self.assertIn("echo.service runs as root", self.shell("systemctl status 2>&1"))
@@ -75,7 +53,6 @@ class UpgradeFixes(TestCase):
         self.assertEqual(self.user_traces_root(), "0")
         self.assertEqual(self.service_saw(), ["0", "{port:80}"])
         self.assertIn("after a child", self.shell("/tmp/bases"))
-        self.assertIn(STILL_BROKEN, self.running.try_command("status").stderr)
 
     def assert_defects_are_fixed(self):
         values = {self.shell(RANDOM) for _ in range(2)} - {"00" * 16}
@@ -85,16 +62,15 @@ class UpgradeFixes(TestCase):
         self.assertNotIn(STILL_BROKEN, self.running.try_command("status").stderr)
 
     def test_upgrade_fixes_a_running_cluster_and_warns_once(self):
-        cluster = self.running = compat.released_cluster(self, "--system", "small")
-        cluster.command("put", ISOLATION, BASES, "--to", "/tmp/")
+        cluster = compat.released_cluster(self, "--system", "small")
+        self.running = cluster.old
+        cluster.old.command("put", ISOLATION, BASES, "--to", "/tmp/")
         self.shell(SERVICE)
-        client, connection = self.open_connection(), self.connect_to_service()
         self.assert_defects_are_there()
+        self.assertIn(STILL_BROKEN, cluster.try_command("status").stderr)
 
         self.assertIn(REPLACE, cluster.command("upgrade", timeout_s=600))
-        self.assert_echoes(client)
-        connection.send("after\n")
-        connection.wait_for("after\n")
+        self.running = cluster
         self.assert_defects_are_fixed()
         self.assert_service_is_fixed_by_restart()
         self.assertNotIn(REPLACE, cluster.command("upgrade"))

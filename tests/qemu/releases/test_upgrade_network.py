@@ -1,10 +1,7 @@
 """A running world of 0.8.5 whose network is at its limits gets today's by `upgrade`."""
 
-import subprocess
-
 import compat
 from lab import TestCase
-from processes import read_line
 from sets import release
 
 PROGRAM = """
@@ -46,12 +43,8 @@ class UpgradeNetwork(TestCase):
     def test_open_connections_continue_and_the_limits_are_gone(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=compat.RELEASE_0_8_5)
-        client = subprocess.Popen(
-            [cluster.old_command, "shell", cluster.directory, "--", "python3", "-c", PROGRAM],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        self.addCleanup(client.communicate)
-        self.addCleanup(client.kill)
-        self.assertEqual(read_line(client), b"the last one has sent 0\n")
+        program = compat.Program(cluster.old, PROGRAM)
+        self.assertEqual(program.read_line(cluster.old), "the last one has sent 0")
         cluster.command("upgrade", timeout_s=600)
-        client.stdin.write(b"\n")
-        self.assertEqual(read_line(client), b"600\n")
+        program.press_enter(cluster)
+        self.assertEqual(program.read_line(cluster), "600")

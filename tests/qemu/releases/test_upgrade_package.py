@@ -13,7 +13,7 @@ import compat
 import fakes
 import lab
 import test_hosts
-from lab import OK, ROOT, wait_until
+from lab import FAILED, OK, ROOT, wait_until
 from sets import release
 from test_upgrade_fixes import RANDOM, REPLACE, SERVICE, SERVICE_SAW, STILL_BROKEN
 
@@ -30,7 +30,7 @@ Description: the files that a host needs
 @compat.needs_compat
 class UpgradeByPackage(test_hosts.Hosts):
     def make(self):
-        self.old = compat.released_command(os.path.join(self.place, "old"))
+        self.old = self.installed = compat.released_command(os.path.join(self.place, "old"))
         made = self.command(self.old, "create", "--system", "small", *self.place_of_world())
         self.assertExit(made, OK)
 
@@ -80,7 +80,7 @@ class UpgradeByPackage(test_hosts.Hosts):
                                stdin=subprocess.DEVNULL)
 
     def shell(self, source):
-        return self.command(lab.EIDOLON, "shell", "--", "sh", "-c", source).stdout
+        return self.command(self.installed, "shell", "--", "sh", "-c", source).stdout
 
     def programs(self, host):
         """The executable of each process on `host`, by process id."""
@@ -90,24 +90,13 @@ class UpgradeByPackage(test_hosts.Hosts):
                 found[pid] = os.readlink(f"/proc/{pid}/exe")
         return found
 
-    def open_cat(self):
-        """`cat` in the world, by the old command and its background process."""
-        client = subprocess.Popen(
-            self.client.command(self.old, "shell", self.directory, "--", "cat"),
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        self.addCleanup(client.communicate)
-        self.addCleanup(client.kill)
-        return client
-
     def connect_to_service(self):
         wait_until(lambda: ":8000 " in self.shell("netstat -ltn"), "the service listens")
         connection = self.client.inside(lambda: lab.Connection(f"{self.world}:8000"))
         self.addCleanup(connection.close)
         return connection
 
-    def assert_both_echo(self, cat, connection):
-        cat.stdin.write(b"line\n")
-        self.assertEqual(cat.stdout.readline(), b"line\n")
+    def assert_echoes(self, connection):
         connection.send("line\n")
         connection.wait_for("line\n")
 
@@ -120,26 +109,29 @@ class UpgradeByPackage(test_hosts.Hosts):
         # The new agent restricts its unit, and lets systemctl replace it once more.
         wait_until(lambda: command in self.programs(host).values(), "the new agent runs")
 
-    def test_package_and_upgrade_fix_a_running_cluster_and_connections_stay(self):
+    def test_package_and_upgrade_fix_a_running_cluster_and_a_direct_connection_stays(self):
         self.assertExit(self.command(self.old, "start"), OK)
         self.wait_state("ok")
         self.shell(SERVICE)
-        cat, connection = self.open_cat(), self.connect_to_service()
-        self.assert_both_echo(cat, connection)
+        connection = self.connect_to_service()
+        self.assert_echoes(connection)
         self.assertEqual(self.shell(RANDOM), "00" * 16)
         self.assertEqual(self.shell(SERVICE_SAW).split()[0], "0")
         self.assertIn(STILL_BROKEN, self.command(lab.EIDOLON, "status").stderr)
+
+        self.assertExit(self.command(lab.EIDOLON, "upgrade"), FAILED, "install this release's")
 
         package = self.new_package()
         for host in self.hosts:
             self.assert_package_replaces_only_the_agent(host, package)
         self.wait_state("ok")
-        self.assert_both_echo(cat, connection)
+        self.assert_echoes(connection)
 
+        self.installed = lab.EIDOLON
         upgraded = self.command(lab.EIDOLON, "upgrade")
         self.assertExit(upgraded, OK)
         self.assertIn(REPLACE, upgraded.stdout)
-        self.assert_both_echo(cat, connection)
+        self.assert_echoes(connection)
         for host in self.hosts:
             self.assertIn(f"{self.files(host)}/usr/lib/eidolon/qemu-system-x86_64",
                           self.programs(host).values())

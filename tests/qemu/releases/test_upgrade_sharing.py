@@ -30,7 +30,7 @@ for mib in itertools.count():
     if os.statvfs(".").f_bavail < %d << 8:
         break
     os.posix_fallocate(file, mib << 20, 1 << 20)'"""
-GROW = """exec python3 -uc 'print("in"); input(); data = b"x" * (128 << 20); print("got it")'"""
+GROW = 'import os; os.setuid(1001); input("in\\n"); data = b"x" * (128 << 20); print("got it")'
 
 
 @release
@@ -61,8 +61,8 @@ class UpgradeSharing(TestCase):
     def output(self, user, command):
         return self.ssh(user, command).communicate(timeout=DEADLINE_S)[0].decode()
 
-    def log_in(self, user, count, command=JOB):
-        clients = [self.ssh(user, command, "-tt") for _ in range(count)]
+    def log_in(self, user, count):
+        clients = [self.ssh(user, JOB, "-tt") for _ in range(count)]
         for client in clients:
             self.assertEqual(read_line(client), b"in\r\n")
         return clients
@@ -73,13 +73,9 @@ class UpgradeSharing(TestCase):
         for client in clients:
             self.assertIn(b"got it", client.communicate(timeout=DEADLINE_S)[0])
 
-    def test_open_logins_continue_beside_200_new_ones(self):
-        clients = self.log_in("bob", 8)
-        clients.append(self.start(self.world.old_command, "shell", self.world.directory, "--",
-                                  "sh", "-c", JOB))
-        self.assertEqual(read_line(clients[-1]), b"in\n")
+    def test_200_logins_of_one_user_leave_room_for_others(self):
         self.world.command("upgrade", timeout_s=DEADLINE_S)
-
+        clients = self.log_in("bob", 8)
         for _ in range(4):
             clients += self.log_in("ann", LOGINS_MAX // 4)
         self.assertIn("too many logins", self.output("ann", "true"))
@@ -93,7 +89,8 @@ class UpgradeSharing(TestCase):
         self.assertEqual(self.output("ann", FILL % 48), "")
         facts = "stat -c '%s %b' large; head -c 4 large"
         before = self.output("ann", facts)
-        server = self.log_in("bob", 1, GROW)
+        server = compat.Program(self.world.old, GROW)
+        self.assertEqual(server.read_line(self.world.old), "in")
         self.world.command("upgrade", timeout_s=DEADLINE_S)
 
         self.assertEqual(self.output("ann", facts), before)
@@ -103,4 +100,5 @@ class UpgradeSharing(TestCase):
         self.assertIn("No space left", self.output("ann", "echo x >new"))
         self.assertEqual(self.output("ann", "rm large"), "")
         self.assertIn("No space left", self.output("ann", FILL % 0))
-        self.assert_all_continue(server)
+        server.press_enter(self.world)
+        self.assertEqual(server.read_line(self.world), "got it")

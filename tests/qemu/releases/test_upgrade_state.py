@@ -10,14 +10,17 @@ from sets import release
 
 ECHO = """import socket, threading, time
 server = socket.create_server(("", 8000))
+client = socket.create_connection(("127.0.0.1", 8000))
 print("up", flush=True)
 def read_clock():  # while the vDSO is replaced
     while time.monotonic() > 0:
         pass
 threading.Thread(target=read_clock).start()
 connection, _ = server.accept()
-while data := connection.recv(100):
-    connection.sendall(data)
+outside, _ = server.accept()
+while data := outside.recv(100):  # through the connection from before the upgrade
+    client.sendall(data)
+    outside.sendall(connection.recv(len(data), socket.MSG_WAITALL))
 """
 
 
@@ -40,10 +43,7 @@ class UpgradeState(TestCase):
                               stdout=subprocess.PIPE) as client:
             self.assertEqual(client.stdout.readline(), b"up\n")
             client.kill()
-        connection = self.connect(cluster.forward(8000))
-        connection.send("before\n")
-        connection.wait_for("before\n")
-        before = self.sessions(cluster)["echo"]
+        before = self.sessions(cluster.old)["echo"]
         self.assertIn("echo.py", before["runs"])
 
         self.assertEqual(cluster.status()["worlds"][0]["isolation"], "none")
@@ -54,6 +54,7 @@ class UpgradeState(TestCase):
         self.assertIn("live update complete", cluster.log(1))
         # What a session runs, and since when, are members of struct thread that have moved.
         self.assertEqual(self.sessions(cluster)["echo"], before)
+        connection = self.connect(cluster.forward(8000))
         connection.send("after\n")
         connection.wait_for("after\n")
         # More than a window passes through the converted connection.

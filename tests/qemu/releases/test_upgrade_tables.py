@@ -1,11 +1,8 @@
 """A running world of 0.14.1, in which one user has filled tables, shares them after `upgrade`."""
 
-import subprocess
-
 import compat
 import earlier_releases
 from lab import TestCase
-from processes import read_line
 from sets import slow
 
 TAKERS = """
@@ -59,25 +56,21 @@ class UpgradeTables(TestCase):
         def bob(command):
             return command("shell", "--", "python3", "-c", BOB).split()
 
-        def ann_holds():
-            return [int(count) for count in read_line(ann).split()]
+        def ann_holds(world):
+            return [int(count) for count in ann.read_line(world).split()]
 
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=compat.RELEASE_0_14_1)
-        ann = subprocess.Popen(
-            [cluster.old_command, "shell", cluster.directory, "--", "python3", "-c", ANN],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        self.addCleanup(ann.communicate)
-        self.addCleanup(ann.kill)
-        self.assertLess(max(ann_holds()[:2]), 1000)
+        ann = compat.Program(cluster.old, ANN)
+        self.assertLess(max(ann_holds(cluster.old)[:2]), 1000)
         self.assertEqual(bob(cluster.old.command), ["0"] * 4)
 
         cluster.command("upgrade", timeout_s=600)
         self.assertEqual(bob(cluster.command), ["20"] * 4)
-        ann.stdin.write(b"\n")
-        grown = ann_holds()
+        ann.press_enter(cluster)
+        grown = ann_holds(cluster)
         for count, half in zip(grown, (3584, 3584, 128, 3584), strict=True):
             self.assertAlmostEqual(count, half, delta=4)
         self.assertEqual(bob(cluster.command), ["20"] * 4)
-        ann.stdin.write(b"\n")
-        self.assertEqual(ann_holds(), grown)
+        ann.press_enter(cluster)
+        self.assertEqual(ann_holds(cluster), grown)

@@ -6,7 +6,7 @@ import tempfile
 
 import earlier_releases
 import early_clusters
-from lab import OK, Cluster
+from lab import OK, Cluster, wait_until
 from scenario import WatchedCluster
 
 # Commits of tests/releases.
@@ -15,6 +15,7 @@ RELEASE_0_2 = "737a081"
 RELEASE_81BB865 = "81bb865"  # it calls itself 0.2.0, too
 RELEASE_0_8_5 = "f4ef73b"
 RELEASE_0_14_1 = "2065f94"
+PREVIOUS = earlier_releases.table()[-1].commit
 
 # In earlier releases `create` rarely fails with this. test_system_marks.c covers the fix.
 STALE_MARK = "pages of its system's files, not"
@@ -69,6 +70,12 @@ def released_command(folder, release=RELEASE_81BB865):
     return os.path.join(folder, "usr", "bin", "eidolon")
 
 
+def released_kernel(folder, release):
+    """Unpacks the release's package into `folder`. Returns the path of its kernel."""
+    released_command(folder, release)
+    return os.path.join(folder, "usr", "lib", "eidolon", "kernel.elf")
+
+
 def released_cluster(test, *options, release=RELEASE_81BB865):
     """A running cluster that the release has created with `options` and started; `test` is a
     lab.TestCase. Its methods use today's command, and those of its member `old` the release's,
@@ -84,6 +91,31 @@ def released_cluster(test, *options, release=RELEASE_81BB865):
     test.assertExit(created, OK)
     cluster.old.start()
     return cluster
+
+
+class Program:
+    """A Python program in a world. It has no connection, so it outlives a stop of the cluster.
+    Each method takes the cluster whose command is to be used."""
+
+    def __init__(self, cluster, source):
+        self.lines_read = 0
+        cluster.command("shell", "--", "sh", "-ec", """
+            mkfifo /tmp/input; : >/tmp/output
+            setsid sh -c 'touch /tmp/begun; exec python3 -uc "$0"' "$0" \\
+                <>/tmp/input >/tmp/output 2>&1 &
+            until test -e /tmp/begun; do sleep 0.1; done""", source)
+
+    def press_enter(self, cluster):
+        cluster.command("shell", "--", "sh", "-c", "echo >/tmp/input")
+
+    def read_line(self, cluster):
+        def unread():
+            text = cluster.command("shell", "--", "cat", "/tmp/output")
+            return text.split("\n")[self.lines_read:-1]
+
+        line = wait_until(unread, "the program prints a line", pause_s=0.5)[0]
+        self.lines_read += 1
+        return line
 
 
 class StoredCluster(WatchedCluster):

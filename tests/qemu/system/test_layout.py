@@ -7,7 +7,6 @@ import subprocess
 import compat
 import earlier_releases
 from lab import ROOT, TestCase
-from processes import read_line
 from sets import on_qemu, slow
 
 RESERVED = os.path.join(ROOT, "build", "tests", "linux-alone", "reserved")
@@ -78,15 +77,11 @@ class Upgraded(Sanitized):
     def test_running_processes_keep_their_addresses_and_new_ones_get_linuxs(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small", "--size", "1G",
                                           release=compat.RELEASE_0_14_1)
-        client = subprocess.Popen(
-            [cluster.old_command, "shell", cluster.directory, "--", "python3", "-c", SURVIVOR],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        self.addCleanup(client.communicate)
-        self.addCleanup(client.kill)
-        self.assertEqual(read_line(client), b"ready\n")
+        program = compat.Program(cluster.old, SURVIVOR)
+        self.assertEqual(program.read_line(cluster.old), "ready")
         cluster.command("upgrade", timeout_s=600)
-        client.stdin.write(b"\n")
-        self.assertEqual(read_line(client), b"0 True\n")
+        program.press_enter(cluster)
+        self.assertEqual(program.read_line(cluster), "0 True")
         stacks = cluster.command("shell", "--", "sh", "-c",
                                  "for run in 1 2 3; do grep stack /proc/self/maps; done")
         self.assertEqual(len({line for line in stacks.splitlines() if line.startswith("7ff")}), 3)

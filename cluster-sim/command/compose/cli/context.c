@@ -10,6 +10,7 @@
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/projects.h"
 #include "cluster-sim/command/compose/runtime.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "include/check.h"
 #include "include/container_store.h"
 
@@ -87,6 +88,7 @@ static enum outcome list(struct compose *compose, unsigned flags)
 {
     if (cluster_size(compose->cluster) == 0) {
         TRY(enter_for_command(compose->cluster, compose->directory, compose->command));
+        TRY(release_check_command(compose->cluster, compose->what));
     }
     scratch_choose(".");
     TRY((flags & COMPOSE_LOCK) != 0 ? runtime_lock(compose->cluster) : OUTCOME_OK);

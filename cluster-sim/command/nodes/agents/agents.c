@@ -14,6 +14,7 @@
 #include "include/agent.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
+static char releases[COMMAND_NODES_MAX + 1][STATUS_WORD_BYTES];
 
 /* The same request to all agents, answered or not when it returns. */
 static void ask_all(const struct cluster *cluster, const char *line, unsigned within_ms)
@@ -128,6 +129,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         about->unconfined = (struct confinement_gaps){0};
         about->is_restart_due = false;
         about->awaits_first_disk = false;
+        releases[node][0] = 0;
         if (about->host_silent) {
             about->pid = 0;
             about->machine = machine_kind_recall(node);
@@ -136,6 +138,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
             text_copy(about->absence, sizeof about->absence, call->sentence);
             continue;
         }
+        (void)sscanf(call->text, AGENT_RELEASE_PREFIX "%31s", releases[node]);
         about->machine = machine_kind_parse(call->text);
         machine_kind_remember(node, about->machine);
         take_state(about, call->text);
@@ -145,6 +148,11 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         take_backup(status, call->text);
         take_bundle(cluster, node, about, call->text);
     }
+}
+
+const char *agents_release(unsigned node)
+{
+    return releases[node];
 }
 
 enum outcome agents_send_monitor(const struct cluster *cluster,

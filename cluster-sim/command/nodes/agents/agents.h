@@ -18,6 +18,9 @@ enum { AGENTS_BOOT_S = 600 };
 /* Does each node run? Sets what `agent status` reports, such as pid, absence and host_silent. */
 void agents_collect(const struct cluster *cluster, struct cluster_status *status);
 
+/* The release of the node's agent at the last agents_collect. Empty: it did not answer. */
+const char *agents_release(unsigned node);
+
 /* Mark all nodes as unknown, because the background process is unavailable. */
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status);
 
