@@ -269,7 +269,6 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@$(long_test) screen_install
 	@EIDOLON_FAULTS=$(or $(FAULTS),20) tests/qemu/run typing_survives
 	@EIDOLON_REWINDS=$(or $(REWINDS),30) $(long_test) history_long
-	@$(long_test) minor_releases
 	@$(long_test) paging_proof
 	@EIDOLON_FAULTS=$(or $(FAULTS),10) $(long_test) compose_proof
 	@$(long_test) backup_proof

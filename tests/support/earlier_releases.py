@@ -26,7 +26,10 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 PACKAGE = "eidolon.deb"
 LOG_CHARACTERS_SHOWN = 3000
 
-Release = collections.namedtuple("Release", "version commit")
+
+class Release(collections.namedtuple("Release", "version commit")):
+    def __str__(self):
+        return ".".join(map(str, self.version))
 
 
 def table():
@@ -36,9 +39,17 @@ def table():
     return [Release(tuple(map(int, version.split("."))), commit) for version, commit in rows]
 
 
+def previous():
+    return table()[-1]
+
+
+def of_commit(commit):
+    return next(release for release in table() if release.commit == commit)
+
+
 def commits():
     """By version, as text."""
-    return {".".join(map(str, version)): commit for version, commit in table()}
+    return {str(release): release.commit for release in table()}
 
 
 def is_in_history(commit):

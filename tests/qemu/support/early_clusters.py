@@ -2,13 +2,15 @@
 
 compat.py uses them where ../shared/compat has no stored ones. They have the same content."""
 
+import contextlib
 import os
 import tempfile
 
 import earlier_releases
 from lab import Cluster
 
-FIRST = "5ee5d5a"
+FIRST, SECOND = "5ee5d5a", "737a081"
+PASSPHRASE = "open sesame 4711"
 NODES = {"one": 1, "three": 3}
 
 LAB = r"""
@@ -62,8 +64,9 @@ def fill(cluster, commit, nodes, scratch):
         cluster.wait_ok()
 
 
-def write_archive(commit, name, path):
-    """A .tar.zst with the directory `name`, which is a key of NODES."""
+@contextlib.contextmanager
+def filled(commit, name):
+    """A running cluster in a directory `name`, which is a key of NODES."""
     kernel = earlier_releases.built(commit, "kernel.elf")
     with tempfile.TemporaryDirectory(prefix="eidolon-") as scratch:
         cluster = Cluster(os.path.join(scratch, name), {"EIDOLON_KERNEL": kernel})
@@ -74,9 +77,24 @@ def write_archive(commit, name, path):
             cluster.start()
             cluster.wait_ok()
             fill(cluster, commit, NODES[name], scratch)
+            yield cluster
         finally:
             cluster.stop()
-        earlier_releases.run("tar", "--zstd", "--sparse", "-cf", path, "-C", scratch, name)
+
+
+def write_archive(commit, name, path):
+    """A .tar.zst with the directory `name`."""
+    with filled(commit, name) as cluster:
+        cluster.stop()
+        earlier_releases.run("tar", "--zstd", "--sparse", "-cf", path,
+                             "-C", os.path.dirname(cluster.directory), name)
+
+
+def write_backup(path):
+    """The file that ../shared/compat calls three.save."""
+    with filled(SECOND, "three") as cluster, tempfile.NamedTemporaryFile("w") as passphrase:
+        print(PASSPHRASE, file=passphrase, flush=True)
+        cluster.command("backup", path, "--passphrase-file", passphrase.name)
 
 
 def write(commit, name, path):
