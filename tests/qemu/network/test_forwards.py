@@ -139,20 +139,19 @@ class Forwards(fakes.FakeTestCase):
 
     def test_an_older_background_process_is_named_as_the_reason(self):
         cluster = self.fake_cluster(nodes=1, start=False)
-        answers = {b"info\n": b"forward 0 80 8080\nok\n"}
 
         def serve():
-            for _ in range(3):
-                with control.accept()[0] as client:
-                    client.sendall(answers.get(client.recv(100), b"error NOT_FOUND unknown\n"))
+            with control.accept()[0] as client:
+                client.recv(100)
+                client.sendall(b"switch pid 1 frames 0\nrelease 0.16.0\nok\n")
 
         folder = os.open(cluster.directory, os.O_PATH)
         self.addCleanup(os.close, folder)
         with socket.create_server(f"/proc/self/fd/{folder}/control.sock",
                                   family=socket.AF_UNIX) as control:
             threading.Thread(target=serve, daemon=True).start()
-            for words in (["53/udp"], ["remove", 80]):
-                self.assertExit(cluster.try_command("forward", *words), FAILED, "older release")
+            self.assertExit(cluster.try_command("forward", "53/udp"), FAILED,
+                            "the background process", "is older than release", "upgrade")
 
     def test_a_malformed_mapping_is_a_usage_error(self):
         for text in ("", ":80", "80:", "0:80", "1:2:3", "80/", "80/sctp", "0.0.0.0:80:80",
