@@ -17,8 +17,8 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from _sessions import applications, heap, imports, modules, redefinition, revision, statements
-from _sessions import tree, values
+from _sessions import applications, compat, heap, imports, modules, redefinition, revision
+from _sessions import statements, tree, values
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 
@@ -56,8 +56,11 @@ def find_library(module: str, qualified_name: str) -> Any:
 
 
 def require(program: Any, module: str, names: list[str]) -> None:
+    """`names` hold no data. So the objects can do without those that MicroPython's names gave."""
+    errors = [text for where, text in program.errors if where == module]
     for name in set(names) - vars(find(program, module)).keys():
-        raise missing(program, module, name)
+        if not errors or not all(compat.ADVICE in text for text in errors):
+            raise missing(program, module, name)
 
 
 def assign(holder: Any, variables: dict[str, Any]) -> None:
@@ -207,7 +210,8 @@ class Rebuild:
         revision.forget_validators()
         for node in declarations(file) if is_program else file.nodes:
             if not is_needless(node, scalars):
-                self.attempt(name, node.lineno, file.run, [node], names)
+                self.attempt(name, node.lineno, compat.run_statement,
+                             lambda: file.run([node], names), names)
         if names.get("open") is open_without_loss:
             del names["open"]
         self.program.finish_import(names)
@@ -220,7 +224,9 @@ class Rebuild:
         except MemoryError:
             raise
         except (Exception, SystemExit) as error:
-            self.program.errors.append((module, f"line {line} of {module} raises {error!r}"))
+            is_removed = compat.is_about_removed_name(error)
+            cause = f": {compat.ADVICE}: {error}" if is_removed else f" raises {error!r}"
+            self.program.errors.append((module, f"line {line} of {module}{cause}"))
 
 
 def settle(arrived: list[Any], replaces: bool) -> Iterator[str]:

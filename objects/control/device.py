@@ -200,7 +200,7 @@ class Device:
         while True:
             was_open = self._client.is_open()
             if not was_open:
-                time.sleep_ms(max(0, self._connect_from_ms - now_ms()))
+                time.sleep(max(0, self._connect_from_ms - now_ms()) / 1000)
             try:
                 self._client.in_turn(self._talk)
                 self._fails, self._is_proved = False, True

@@ -175,7 +175,7 @@ class Broker:
                 except Exception as error:
                     self.error = "%s: %s" % (type(error).__name__, error)
                     self._lose()
-                    time.sleep_ms(RECONNECT_MS)
+                    time.sleep(RECONNECT_MS / 1000)
         finally:
             self._lose()
 

@@ -55,7 +55,7 @@ class _Program:
         """A place that one of these has written, too, in its first scan; None: there is none."""
         end_ms = now_ms() + FIRST_SCANS_MS
         while any(task.waits_for_first() for task in self.tasks) and now_ms() < end_ms:
-            time.sleep_ms(FIRST_SCAN_LOOK_MS)
+            time.sleep(FIRST_SCAN_LOOK_MS / 1000)
         written = {place for task in tasks for place in task.writes}
         for place in [place for task in self.tasks for place in task.writes if place in written]:
             return "%s %s[%d]" % place

@@ -17,8 +17,6 @@ A state in words: `runs`; `former`: the version before the last change runs, as 
 from __future__ import annotations
 
 import _thread
-import io
-import sys
 import time
 
 import _control
@@ -55,9 +53,9 @@ _hurries = 0  # calls of `_end_what_hangs`, so that a scan that was about to beg
 
 def _text(error: Any) -> str:
     try:
-        text = io.StringIO()
-        sys.print_exception(error, text)
-        return text.getvalue()[-ERROR_BYTES_MAX:]
+        from _sessions.programs import words_of
+
+        return words_of(error)[-ERROR_BYTES_MAX:]
     except MemoryError:
         return "MemoryError"
 
@@ -182,7 +180,7 @@ class Task:
                     continue
                 hurries = _hurries
                 if self._lets_new_tasks_pass():
-                    time.sleep_ms(FIRST_SCAN_LOOK_MS)
+                    time.sleep(FIRST_SCAN_LOOK_MS / 1000)
                     continue
                 error = None
                 with _turn:
@@ -196,7 +194,7 @@ class Task:
                 if error is not None:
                     eidolon.tell(error)
                 if self._wait_us() <= 0:
-                    time.sleep_us(HAND_ON_US)
+                    time.sleep(HAND_ON_US / 1e6)
         except SystemExit:
             pass
         finally:
@@ -205,7 +203,7 @@ class Task:
                 self._run = None
                 self._notice.renew("stopped", 0)
                 while self._leaves and any([task.waits_for_first() for task in tasks]):
-                    time.sleep_ms(FIRST_SCAN_LOOK_MS)  # it may write what this one did
+                    time.sleep(FIRST_SCAN_LOOK_MS / 1000)  # it may write what this one did
                 hurries = _hurries
                 with _turn:
                     self._hurries = hurries

@@ -23,8 +23,9 @@ import threading
 import types
 
 import _world
+import eidolon
 
-from _sessions import arrival, folders, former, jobs, nodes, packing, tree, values
+from _sessions import arrival, folders, jobs, nodes, packing, tree, values
 from _sessions import remote  # noqa: F401 (the command's scripts use it)
 from _sessions.nodes import NOTHING
 from _sessions.tree import Directory, root
@@ -192,7 +193,8 @@ class Leaving:
         """Prints lines `p PIECE` for `Coming.take`, and `- TEXT` for the user."""
         values.tokens.clear()  # classes are those of then, whatever has become of them
         packer = Packer(self, self.top, sessions.split())
-        stack_bytes = min(max(former.free_bytes() >> 22 << 20, STACK_BYTES_MIN), STACK_BYTES_MAX)
+        total, used = eidolon.memory()[:2]
+        stack_bytes = min(max(total - used >> 22 << 20, STACK_BYTES_MIN), STACK_BYTES_MAX)
         sys.setrecursionlimit(stack_bytes // LEVEL_BYTES)
         threading.stack_size(stack_bytes)
         _thread.start_new_thread(self.dump, (packer,))

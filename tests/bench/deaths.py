@@ -24,7 +24,7 @@ def work():
         kept = [bytes(1000) for _ in range(300)]
         for _ in range(3000):
             pass
-        time.sleep_ms(1)
+        time.sleep(0.001)
 
 _thread.start_new_thread(work, ())
 """

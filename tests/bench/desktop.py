@@ -20,8 +20,8 @@ import _thread, time
 
 def tick():
     while True:
-        print(time.ticks_ms())
-        time.sleep_ms(10)
+        print(time.monotonic_ns() // 1000000)
+        time.sleep(0.01)
 
 _thread.start_new_thread(tick, ())
 """

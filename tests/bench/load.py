@@ -25,13 +25,13 @@ source = memoryview(source)
 ground = memoryview(bytearray(64 * 65536))
 
 def pump(mebibytes):
-    began = time.ticks_us()
+    began = time.monotonic_ns()
     for number in range(mebibytes * 16):
         at = number % 64 * 65536
         shift = number * 4099 % 65536
         ground[at:at + 65536] = source[shift:shift + 65536]
     eidolon.commit()
-    print(time.ticks_diff(time.ticks_us(), began))
+    print((time.monotonic_ns() - began) // 1000)
 
 pump(8)
 """

@@ -17,21 +17,21 @@ def touch(pages, value):
         ground[at] = value
 
 def epochs(pages, count):
-    began = time.ticks_us()
+    began = time.monotonic_ns()
     for number in range(count):
         touch(pages, number & 255)
         eidolon.commit()
-    print(count * 1e6 / time.ticks_diff(time.ticks_us(), began))
+    print(count * 1e9 / (time.monotonic_ns() - began))
 
 def faults(pages, rounds):
     times = []
     for number in range(rounds):
         eidolon.commit()
-        began = time.ticks_us()
+        began = time.monotonic_ns()
         touch(pages, number & 255)
-        half = time.ticks_us()
+        half = time.monotonic_ns()
         touch(pages, number & 255)
-        times.append(time.ticks_diff(half, began) - time.ticks_diff(time.ticks_us(), half))
+        times.append(((half - began) - (time.monotonic_ns() - half)) // 1000)
     print(sorted(times)[rounds // 2])
 
 touch(1001, 255)

@@ -180,7 +180,7 @@ class Memory(PythonTest):
         for mib in (128, 192, 256):
             other = PythonWorld(mib)
             self.addCleanup(other.stop)
-            free.append(int(other.value("__import__('gc').mem_free()")))
+            free.append(int(other.value("int.__sub__(*__import__('eidolon').memory()[:2])")))
         self.assertEqual(free, sorted(free))
 
     def test_a_world_at_rest_has_no_deadline(self):

@@ -2,7 +2,6 @@
 
 import _thread
 import sys
-import time
 import traceback
 import types
 
@@ -43,10 +42,9 @@ def world_calls():
 
 
 def install():
-    """With the names that a world adds to Python (objects/python/sessions/former.py)."""
     sys.modules["_control"] = world_calls()
-    time.sleep_us = lambda us: time.sleep(us / 1000000)
-    sys.print_exception = lambda error, file=None: traceback.print_exception(error, file=file)
+    sys.modules["_sessions.programs"] = types.SimpleNamespace(
+        words_of=lambda error: "".join(traceback.format_exception(error)))
     sys.modules["control"] = Control("control")
 
 

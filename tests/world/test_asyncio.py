@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from sets import slow
-from world import DEADLINE_S, WorldTest, parse_exec, wait_until
+from world import WorldTest, wait_until
 
 PROGRAMS = {
     "run cancels what was left": """
@@ -317,24 +317,6 @@ class AsyncioTest(WorldTest):
                 self.assertEqual(len(client.read_to_end()), count)
                 self.world.stop()
                 self.setUp()
-
-    def test_run_that_ends_has_sent_what_was_closed(self):
-        with socket.create_server(("127.0.0.1", 0)) as server:
-            server.settimeout(DEADLINE_S)
-            port = server.getsockname()[1]
-            running = self.world.start_exec(
-                "import asyncio\nasync def main():\n"
-                f"    r, w = await asyncio.open_connection('10.0.2.2', {port})\n"
-                "    w.write(b'x' * 300000)\n    w.close()\nasyncio.run(main())"
-            )
-            connection = server.accept()[0]
-            connection.settimeout(DEADLINE_S)
-            received = 0
-            while data := connection.recv(1 << 16):
-                received += len(data)
-            self.assertEqual(received, 300000)
-            self.assertEqual(parse_exec(running.read_to_end()), ("", False))
-            connection.close()
 
     def test_reader_reads_by_line_by_count_by_separator_and_to_the_end(self):
         self.serve(

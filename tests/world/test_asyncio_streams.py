@@ -2,7 +2,7 @@
 
 import socket
 
-from world import DEADLINE_S, WorldTest
+from world import WorldTest
 
 
 class AsyncioStreamTest(WorldTest):
@@ -54,26 +54,6 @@ _thread.start_new_thread(asyncio.run, (main(),))
     def test_lines_can_be_iterated(self):
         self.serve("async for line in r: w.write(b'<' + line[:-1] + b'>')", "w.close()")
         self.assertEqual(self.answer_to(b"a\nb\n"), b"<a><b>")
-
-    def test_what_a_client_wrote_arrives_though_its_run_ends(self):
-        with socket.create_server(("127.0.0.1", 0)) as server:
-            server.settimeout(DEADLINE_S)
-            program = self.world.start_exec(f"""
-import asyncio
-async def main():
-    r, w = await asyncio.open_connection('10.0.2.2', {server.getsockname()[1]})
-    w.write(b'z' * 300000)
-    w.close()
-asyncio.run(main())
-""")
-            connection, _ = server.accept()
-            with connection:
-                got = 0
-                while data := connection.recv(100000):
-                    got += len(data)
-            program.read_to_end()
-            program.close()
-        self.assertEqual(got, 300000)
 
     def test_refused_connection_raises(self):
         self.raises("ConnectionRefusedError",

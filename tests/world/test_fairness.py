@@ -9,7 +9,7 @@ class FairnessTest(WorldTest):
     def assert_fair(self, source, name="greedy"):
         """While `source` runs in one session others are served, and Ctrl-C ends it."""
         client = self.world.session(name)
-        client.send("import micropython\nprint('go'); exec(%r)\n" % source)
+        client.send("print('go'); exec(%r)\n" % source)
         client.expect("go\n")
         self.assertEqual(self.world.exec("'served'", "other"), ("'served'\n", False))
         client.send(b"\x03")
@@ -57,33 +57,12 @@ class FairnessTest(WorldTest):
         for source in ("'%1000000000d' % 5", "'%-1000000000d' % 5", "'{:x>1000000000}'.format(5)"):
             self.raises("MemoryError", source)
 
-    def test_locked_heap_is_fair(self):
-        client = self.world.session("locked")
-        client.send("import micropython\nmicropython.heap_lock(); print('go')\nwhile True: pass\n\n")
-        client.expect("go\n")
-        self.assertEqual(self.world.exec("'served'", "other"), ("'served'\n", False))
-
-    def test_heap_locked_at_the_prompt_is_unlocked_by_the_next_line(self):
-        client = self.world.session("locked")
-        client.send("import micropython; micropython.heap_lock()\n")
-        client.expect(">>> $")
-        self.assertEqual(self.world.exec("'served'", "other"), ("'served'\n", False))
-        client.send("[1] * 3\n")
-        client.expect(r"\[1, 1, 1\]\n>>> $")
-
-    def test_waiting_scheduled_callback_is_fair(self):
-        client = self.world.session("callback")
-        client.send("import micropython, time\nmicropython.schedule(lambda x: time.sleep(1000), 0)\n")
-        busy = self.world.start_exec("print('go')\nwhile True: pass", "other")
-        busy.expect("go\n")
-        self.assertEqual(self.world.exec("'served'", "other"), ("'served'\n", False))
-
     def test_sleep_of_a_negative_or_no_number_raises(self):
         for seconds in ("-0.001", "-1"):
             output, raised = self.world.exec(f"import time\ntime.sleep({seconds})")
             self.assertTrue(raised)
             self.assertIn("ValueError: sleep length must be non-negative", output)
-        self.assertEqual(self.world.exec("import time\ntime.sleep(0); time.sleep_ms(-1); time.sleep_us(-1); print('over')"), ("over\n", False))
+        self.assertEqual(self.world.exec("import time\ntime.sleep(0); print('over')"), ("over\n", False))
 
     @slow
     def test_deep_structures_stop_nothing(self):

@@ -4,16 +4,35 @@ import glob
 import io
 import os
 import re
+import subprocess
 import tarfile
 import textwrap
 
+import earlier_releases
 from projects import ProjectTest, application
 from sets import slow
-from world import TOP
+from world import BUILD, TOP
 
 with open(os.path.join(TOP, "cluster-sim/command/history/objects/restore.py")) as file:
     SCRIPT = file.read()
+with open(os.path.join(TOP, "cluster-sim/command/history/objects/trial.py")) as file:
+    TRIAL = file.read()
 SESSION = "eidolon-restore"
+
+LAST_WITH_MICROPYTHON_NAMES = "8bf6391"
+METER = """
+    import micropython, ujson, utime
+    from micropython import const as constant
+    from time import sleep_ms
+    import uctypes
+    readings = []
+    class Meter:
+        LIMIT, STEP = const(9), constant(2)
+        began = utime.ticks_ms()
+        @micropython.native
+        def show(self): return ujson.dumps([self.value, self.LIMIT, self.STEP, readings])
+        def wait(self): utime.sleep_ms(1)
+"""
 
 KINDS = {
     "protocol": """
@@ -235,6 +254,46 @@ class MovesTest(ProjectTest):
         self.run_source("root.log = 'only copy'")
         self.assertRegex(self.move(self.world), r"(?s)becomes None.*\ncomplete")
         self.check("root.log, root.shop.f()", ("only copy", 1))
+
+    @slow
+    @earlier_releases.needs(LAST_WITH_MICROPYTHON_NAMES)
+    def test_objects_whose_source_uses_micropython_names_arrive_whole(self):
+        package = subprocess.check_output(
+            ["dpkg-deb", "--fsys-tarfile", earlier_releases.built(LAST_WITH_MICROPYTHON_NAMES)])
+        self.new_world(image="linux.elf")
+        with open(os.path.join(BUILD, "small.tar"), "rb") as file:
+            self.world.bring(file.read())
+        with tarfile.open(fileobj=io.BytesIO(package)) as files:
+            self.world.bring(files.extractfile("./usr/lib/eidolon/python.tar").read())
+        self.deploy({"meter.py": METER, "main.py": """
+            import meter
+            root.meter = meter.Meter()
+            root.meter.value = 7
+            meter.readings.append(5)"""})
+        self.run_source(SCRIPT, SESSION)
+        warnings = self.run_source(f"{TRIAL}\nprint(*uses_of_removed_names())", SESSION)
+        self.assertRegex(warnings, r"^\S*/meter.py uses sleep_ms, utime: .*CHANGELOG.md\n$")
+        lines = self.move()
+        self.assert_complete(lines)
+        self.assertRegex(lines, "skipped: line 5 of meter: .*CHANGELOG.md.*uctypes")
+        self.check("root.meter.show()", "[7, 9, 2, [5]]")
+        self.assertRegex(self.world.exec("root.meter.wait()")[0], "sleep_ms.*\n.*CHANGELOG.md")
+
+    def test_class_that_needs_a_removed_name_arrives_once_a_session_has_defined_that(self):
+        define = "import gc; gc.mem_free = lambda: 0"
+        self.run_source(define)
+        self.deploy({"main.py": "import pool\nroot.pool = pool.Pool()",
+                     "pool.py": "import gc\nclass Pool:\n size = gc.mem_free()"})
+        self.assertRegex(self.move(), "root.pool is not restored: .*CHANGELOG.md.*mem_free")
+        self.run_source(define)
+        self.assert_complete(self.move(self.world))
+        self.check("root.pool.size", 0)
+
+    def test_error_about_a_micropython_name_says_what_to_do(self):
+        for source in ("import utime", "from time import ticks_ms", "const(1)",
+                       "import socket; socket.socket().write"):
+            self.assertIn("MicroPython's names were removed", self.world.exec(source)[0])
+        self.assertNotIn("MicroPython", self.world.exec("import umath")[0])
 
     def test_byte_code_of_another_python_is_refused(self):
         self.run_source("class Prompt:\n def f(self): pass\nroot.a = Prompt()")

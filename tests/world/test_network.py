@@ -204,8 +204,8 @@ for c in clients:
     # --- while a program computes
 
     # It says so, and computes until the clock has gone on by so much.
-    COMPUTE = ("import time\ndef compute(ms):\n    end = time.ticks_add(time.ticks_ms(), ms)\n    print('computes')\n"
-               "    while time.ticks_diff(end, time.ticks_ms()) > 0: pass\n\n")
+    COMPUTE = ("import time\ndef compute(ms):\n    end = time.monotonic() + ms / 1000\n    print('computes')\n"
+               "    while time.monotonic() < end: pass\n\n")
 
     def test_output_of_a_computing_program_appears_at_once(self):
         client = self.world.session("computing")
@@ -524,7 +524,7 @@ closed.close()
 for s in (new, udp, listening, closed):
     s.settimeout(0) if s is not closed else None
     for what in (lambda: s.send(b'x'), lambda: s.recv(5), lambda: s.recvfrom(5), lambda: s.sendto(b'x', ('10.0.2.2', 9)),
-                 lambda: s.sendall(b'x' * 100000), lambda: s.read(5), lambda: s.write(b'x'), lambda: s.readline(),
+                 lambda: s.sendall(b'x' * 100000),
                  lambda: s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1), lambda: s.accept(), lambda: s.listen(3),
                  lambda: s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1), lambda: s.bind(('', 8009)),
                  lambda: s.connect(('10.0.2.2', 1)), lambda: s.setblocking(True), lambda: s.settimeout(0), lambda: s.makefile(),
@@ -573,7 +573,7 @@ print(socket.socket())
                     self.assertIn("ValueError", output)
 
     def test_read_of_a_closed_datagram_socket_raises(self):
-        output, raised = self.world.exec("import socket\ns = socket.socket(2, 2)\ns.close()\ns.read(5)")
+        output, raised = self.world.exec("import socket\ns = socket.socket(2, 2)\ns.close()\ns.recv(5)")
         self.assertTrue(raised)
         self.assertIn("[Errno 9]", output)
 

@@ -167,10 +167,10 @@ stop.append(1)
         source = """
 import asyncio, _thread, time
 async def main():
-    flag = asyncio.ThreadSafeFlag()
+    flag, loop = asyncio.Event(), asyncio.get_running_loop()
     def signal():
         time.sleep(0.05)
-        flag.set()
+        loop.call_soon_threadsafe(flag.set)
     _thread.start_new_thread(signal, ())
     await flag.wait()
     print('signalled')

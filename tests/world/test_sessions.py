@@ -420,7 +420,7 @@ class SessionTest(WorldTest):
         self.world.exec("def tick(): pass\ncount = None", "spare1")
 
     def test_two_sessions_run_asyncio_at_the_same_time(self):
-        source = ("import asyncio\nasync def work(n):\n    for i in range(20):\n        await asyncio.sleep_ms(5)\n    return n\n\n"
+        source = ("import asyncio\nasync def work(n):\n    for i in range(20):\n        await asyncio.sleep(0.005)\n    return n\n\n"
                   "async def main():\n    return sum(await asyncio.gather(*[work(n) for n in range(5)]))\n\nasyncio.run(main())\n")
         clients = [self.world.session(f"loop{i}") for i in range(2)]
         for client in clients:

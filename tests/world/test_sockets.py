@@ -307,10 +307,3 @@ a.bind(('127.0.0.1', 9000))
 for i in range(5): b.sendto(str(i).encode(), ('127.0.0.1', 9000))
 print([a.recv(9) for i in range(5)])
 """)
-
-    def test_socket_takes_texts_and_is_read_as_a_file(self):
-        self.prints("b'one\\n' b'tw' 2 bytearray(b'o ') b'three'\n", INSIDE + """
-s.write('one\\n'); s.write(b'two '); s.sendall(b'three'); s.close()
-two = bytearray(2)
-print(c.readline(), c.read(2), c.readinto(two), two, c.read())
-""")

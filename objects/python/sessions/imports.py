@@ -24,10 +24,6 @@ bootstrap: Any = _frozen_importlib
 # Of the standard library these hold what a program has set up.
 OWN = frozenset({"logging", "random", "unittest", "multiprocessing", "control", "__main__"})
 POOLS = "concurrent.futures.process"  # likewise; the rest of its package is shared, for asyncio
-# What MicroPython called them besides. A module that has such a name itself comes first.
-SECOND_NAMES = {"lwip": "socket", **{"u" + name: name for name in (
-    "array asyncio binascii collections errno hashlib heapq io json os platform random re select "
-    "socket struct sys time").split()}}
 
 shared = sys.modules
 first_modules: dict[str, Any] = {}  # that each session has from its beginning
@@ -109,8 +105,6 @@ def adopt(wanted: str) -> None:
 def load(name: str, importer: object) -> Any:
     """In the place of importlib's own `_find_and_load`."""
     top = name.partition(".")[0]
-    if name in SECOND_NAMES and name not in sys.modules and not bootstrap._find_spec(name, None):
-        return sys.modules.setdefault(name, of_library(SECOND_NAMES[name]))
     if name == POOLS:
         module = find_and_load(name, importer)
         vars(sys.modules["concurrent.futures"]).pop("process", None)  # see `lead_to_pools`
@@ -139,17 +133,6 @@ def load(name: str, importer: object) -> Any:
     adopt(top)
     sys.modules[name] = module
     return module
-
-
-def of_library(name: str) -> Any:
-    """Also where a module of the user's has that name, as one that adds to it."""
-    if name in OWN or is_shared(name):
-        return __import__(name)
-    context = _world.enter(first_context)
-    try:
-        return _world.sheltered(__import__, name)
-    finally:
-        _world.enter(context)
 
 
 def own_module(name: str) -> Any:

@@ -12,8 +12,8 @@ import time
 
 import _world
 
-from _sessions import (calls, crashes, folders, former, imports, listing, modules, nodes,
-                       process, programs, prompt, session, threads, tree)
+from _sessions import (calls, crashes, folders, imports, listing, modules, nodes, process,
+                       programs, prompt, session, threads, tree)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -187,7 +187,6 @@ def install() -> None:
     folders.install()
     process.install()
     threads.install()
-    former.install()
     calls.install(sessions)
     modules.install()
     imports.install(_world.slots(session.SLOTS))

@@ -240,6 +240,7 @@ def put_in_place(module: object, name: str, ours: Callable[..., Any]) -> None:
 
 def install() -> None:
     _world.install(handle)
+    imports.after_import["socket"] = part_sockets
     os.register_at_fork(before=lambda: call_fork_hooks("before"), after_in_child=begin_child,
                         after_in_parent=lambda: call_fork_hooks("after_in_parent"))
     ours: dict[object, dict[str, Callable[..., Any]]] = {

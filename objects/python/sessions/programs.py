@@ -10,7 +10,7 @@ import traceback
 
 import _world
 
-from _sessions import folders, imports, modules, session, streams, wishes
+from _sessions import compat, folders, imports, modules, session, streams, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -56,7 +56,8 @@ def words_of(error: BaseException) -> str:
         one = waiting.pop()
         one.stack[:] = [frame for frame in one.stack if not frame.filename.startswith(HIDDEN)]
         waiting += filter(None, [one.__cause__, one.__context__, *(one.exceptions or ())])
-    return "".join(told.format())
+    advice = f"{compat.ADVICE}\n" if compat.is_about_removed_name(error) else ""
+    return "".join(told.format()) + advice
 
 
 def say_failure(text: str) -> None:

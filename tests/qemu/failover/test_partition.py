@@ -15,7 +15,7 @@ import _control
 def close_epochs():
     while scribbling:
         _control.epoch()
-        time.sleep_ms(20)
+        time.sleep(0.02)
 _thread.start_new_thread(close_epochs, ())
 """
 

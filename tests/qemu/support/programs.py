@@ -34,7 +34,7 @@ class Counter:
         try:
             while True:
                 self.write_line()
-                time.sleep_ms(pause_ms)
+                time.sleep(pause_ms / 1000)
         except OSError as error:
             self.end = error
             self.connection.close()
@@ -97,7 +97,7 @@ def tick():
     global ticks
     while True:
         ticks += 1
-        time.sleep_ms(25)
+        time.sleep(0.025)
 
 _thread.start_new_thread(tick, ())
 """
@@ -115,7 +115,7 @@ def scribble():
         blocks.append(bytes([random.getrandbits(8)]) * 5000)
         if len(blocks) > 50:
             blocks.clear()
-        time.sleep_ms(5)
+        time.sleep(0.005)
 """
 
 # churn(PAUSE_MS) writes over 3 MiB of memory again and again until `churning` is false, 64 KiB at a time, no page like before.
@@ -130,7 +130,7 @@ def churn(pause_ms):
         at = turn % 4096
         churned[turn % 48][:] = noise[at:at + 65536]
         turn += 1
-        time.sleep_ms(pause_ms)
+        time.sleep(pause_ms / 1000)
 """
 
 

@@ -255,6 +255,11 @@ def modules_in_use(entries: list[Entry]) -> dict[int, Any]:
             if type(value) is type(sys) and value.__name__ != "__main__"}
 
 
+def free_bytes() -> int:
+    total, used = eidolon.memory()[:2]
+    return int(total - used)
+
+
 def print_pieces(pieces: Iterable[bytes]) -> None:
     for piece in pieces:
         print("p", binascii.b2a_base64(piece, newline=False).decode())
@@ -307,8 +312,7 @@ class Export:
 
     def pieces_of(self, plan: Plan) -> Iterator[bytes]:
         self.error = None
-        stack_bytes = min(max(past.former.free_bytes() >> 22 << 20, past.STACK_BYTES_MIN),
-                          past.STACK_BYTES_MAX)
+        stack_bytes = min(max(free_bytes() >> 22 << 20, past.STACK_BYTES_MIN), past.STACK_BYTES_MAX)
         sys.setrecursionlimit(stack_bytes // past.LEVEL_BYTES)
         threading.stack_size(stack_bytes)
         _thread.start_new_thread(self.dump, (plan,))

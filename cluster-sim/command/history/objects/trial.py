@@ -4,21 +4,25 @@ It runs after restore.py, with the same globals."""
 
 from __future__ import annotations
 
+import gc
 import io
 import os
 import pickle
 import sys
+import types
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from restore import (BYTE_CODE, Export, calls, eidolon, export_all, jobs, nodes, notes, past,
-                         printable, read_other_interpreters, title_of, try_each,
+    from restore import (BYTE_CODE, Export, calls, eidolon, export_all, free_bytes, jobs, nodes,
+                         notes, past, printable, read_other_interpreters, title_of, try_each,
                          values)
 
 INTERPRETER_BYTES = 12 << 20  # without objects, while it runs restore.py
 NAME_BYTES = 160  # for each object; its socket is left out if memory is short
 BLOCK_BYTES = 64  # the average of Python's small allocations
+REMOVED_NAMES = frozenset("micropython uctypes sleep_ms sleep_us ticks_ms ticks_us ticks_diff "
+                          "utime uasyncio usocket mem_free mem_alloc ilistdir".split())
 
 
 def reader_of(pieces: Iterable[bytes]) -> Any:
@@ -57,14 +61,14 @@ class Trial:
             raise self.export.error
         values.classes.clear()  # as in another interpreter
         file = reader_of(self.pieces)
-        free_bytes, blocks = past.former.free_bytes(), sys.getallocatedblocks()
+        free_before, blocks = free_bytes(), sys.getallocatedblocks()
         reader = pickle.Unpickler(file)
         setattr(reader, "persistent_load", at_own_place)
         self.loaded = [pickle.load(file)]
         while file.peek(1):
             self.loaded.append(reader.load())
         self.peak_bytes = sum(map(len, self.pieces)) + max(
-            free_bytes - past.former.free_bytes(),
+            free_before - free_bytes(),
             (sys.getallocatedblocks() - blocks) * BLOCK_BYTES)  # the heap may have had room
 
 
@@ -98,6 +102,19 @@ def running_programs(loops: list[str]) -> Iterator[str]:
         yield f"session {name} will end, with its control loops and its variables"
 
 
+def uses_of_removed_names() -> Iterator[str]:
+    """The trial loads objects in the old Python, which still has them."""
+    found: dict[str, set[str]] = {}
+    for one in gc.get_objects():
+        if type(one) is types.FunctionType and (
+                names := REMOVED_NAMES.intersection(one.__code__.co_names)):
+            if not values.is_library(one.__globals__.get("__name__")):
+                found.setdefault(one.__code__.co_filename, set()).update(names)
+    for file, used in sorted(found.items()):
+        yield printable(f"{file} uses {', '.join(sorted(used))}: the new Python lacks "
+                        "MicroPython's names; see \"Upgrade steps\" in CHANGELOG.md")
+
+
 def print_files() -> None:
     """The listing of python_files.h."""
     sha256 = __import__("_sha256").sha256  # it needs no OpenSSL
@@ -114,6 +131,7 @@ def try_upgrade(magic: int) -> None:
         old_kib = next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
     loops, others = list(sessions_with_loops()), list(other_processes())
     notes.extend(running_programs(loops))
+    notes.extend(uses_of_removed_names())
     if others:
         notes.append("these processes keep the old Python until you restart them: "
                      + " ".join(others))
