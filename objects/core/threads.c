@@ -7,9 +7,9 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"
+#include "objects/core/run_queue.h"
 #include "objects/core/state.h"
-#include "objects/core/table.h"
-#include "objects/core/threads_before.h"
+#include "objects/core/thread_table.h"
 
 /* The lowest page of each stack is a guard. It has a canary in every 64 bytes, which is cheap enough
  * to check after each turn. Earlier releases expect eight more at its start. */
@@ -20,24 +20,12 @@
 void thread_switch_stacks(uintptr_t *save, uintptr_t load);
 extern const char thread_first_steps;
 
-static struct thread threads[THREADS_STATIC];
-STATE_VARIABLE(struct thread *[THREADS_MAX - THREADS_STATIC], added_threads); /* all for programs */
-STATE_VARIABLE(unsigned, added_thread_count);
-static uint32_t kind_count[THREAD_KINDS];
-static uint32_t last_number;
-STATE_VARIABLE(bool, numbers_have_wrapped);
 struct thread *threads_running;
-static struct queue {
-    struct thread *first, *last;
-} urgent, others; /* the run queues: real-time threads by falling priority, and ordinary ones */
-STATE_VARIABLE(unsigned, realtime_count);
 STATE_VARIABLE(bool, is_lending);
 /* Parked threads, by what they are parked for. */
 static struct queue parked[THREADS_STATIC / 4];
-static unsigned threads_used; /* no thread stands behind so many */
 static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
-static unsigned others_go_first; /* before real-time threads up to this priority */
 static uint64_t first_due_ns; /* the nearest deadline of parked real-time threads; 0: not known */
 static uintptr_t scheduler_stack_pointer;
 static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
@@ -49,194 +37,27 @@ uint64_t threads_commit_epoch;
 const char threads_commit_event = 0, threads_resume_event = 0, threads_exit_event = 0;
 char threads_any_event; /* no constant: files point to it while new code comes */
 
-static const uint32_t kind_max[THREAD_KINDS] = {THREADS_SESSION_MAX, THREADS_EXEC_MAX, THREADS_PROGRAM_STATIC};
-
-#define FIRST_OF_PROGRAMS (THREADS_SESSION_MAX + THREADS_EXEC_MAX)
-
-static struct thread *thread_at(unsigned index)
+static void start(const struct threads_hooks *threads_hooks)
 {
-    return index < THREADS_STATIC ? &threads[index] : STATE(added_threads)[index - THREADS_STATIC];
-}
-
-static unsigned table_length(void)
-{
-    return THREADS_STATIC + STATE(added_thread_count);
-}
-
-static unsigned slots_of(enum thread_kind kind)
-{
-    return kind_max[kind] + (kind == THREAD_PROGRAM ? STATE(added_thread_count) : 0);
-}
-
-size_t threads_stack_bytes(void)
-{
-    return (size_t)(THREADS_SESSION_MAX + THREADS_EXEC_MAX) * THREAD_SESSION_STACK_BYTES
-           + (size_t)THREADS_PROGRAM_STATIC * THREAD_PROGRAM_STACK_BYTES;
+    hooks = threads_hooks;
+    any_events = COUNTER_START;
+    resumed_seen = abi_info()->resumed;
 }
 
 size_t threads_init(uint8_t *base, size_t bytes, const struct threads_hooks *threads_hooks)
 {
-    CHECK(bytes >= threads_stack_bytes());
-    uint8_t *at = base;
-    for (unsigned i = 0; i < THREADS_STATIC; i++) {
-        struct thread *thread = &threads[i];
-        thread->stack = at;
-        thread->stack_bytes =
-            i < THREADS_SESSION_MAX + THREADS_EXEC_MAX ? THREAD_SESSION_STACK_BYTES : THREAD_PROGRAM_STACK_BYTES;
-        at += thread->stack_bytes;
-    }
-    hooks = threads_hooks;
-    any_events = COUNTER_START;
-    resumed_seen = abi_info()->resumed;
-    return (size_t)(at - base);
+    start(threads_hooks);
+    return thread_table_init(base, bytes);
 }
 
 size_t threads_init_few(uint8_t *base, unsigned programs, bool has_sessions,
                         const struct threads_hooks *threads_hooks)
 {
-    CHECK(programs <= THREADS_PROGRAM_STATIC);
-    uint8_t *at = base;
-    unsigned lacking = has_sessions ? 0 : THREADS_SESSION_MAX;
-    unsigned first = THREADS_SESSION_MAX + THREADS_EXEC_MAX - lacking;
-    for (unsigned i = 0; i < first + programs; i++) {
-        struct thread *thread = &threads[i < first ? i : lacking + i];
-        thread->stack = at;
-        thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
-        at += thread->stack_bytes;
-    }
-    /* Places without a stack count as taken. */
-    kind_count[THREAD_SESSION] = lacking;
-    kind_count[THREAD_PROGRAM] = THREADS_PROGRAM_STATIC - programs;
-    hooks = threads_hooks;
-    any_events = COUNTER_START;
-    resumed_seen = abi_info()->resumed;
-    return (size_t)(at - base);
+    start(threads_hooks);
+    return thread_table_init_few(base, programs, has_sessions);
 }
 
-unsigned threads_program_stacks(void)
-{
-    unsigned count = 0;
-    for (unsigned i = FIRST_OF_PROGRAMS; i < table_length(); i++)
-        count += thread_at(i)->stack != NULL;
-    return count;
-}
-
-struct thread *threads_find_stackless(unsigned count_max)
-{
-    CHECK(count_max <= THREADS_PROGRAM_MAX);
-    for (unsigned i = FIRST_OF_PROGRAMS; i < FIRST_OF_PROGRAMS + count_max; i++) {
-        if (i == table_length()) {
-            struct thread *added = table_new_entry(i, sizeof *added);
-            if (added == NULL)
-                return NULL;
-            STATE(added_threads)[STATE(added_thread_count)++] = added;
-            kind_count[THREAD_PROGRAM]++;
-        }
-        if (thread_at(i)->stack == NULL)
-            return thread_at(i);
-    }
-    return NULL;
-}
-
-bool threads_lack_session_stack(void)
-{
-    return threads[THREADS_SESSION_MAX + THREADS_EXEC_MAX - 1].stack == NULL;
-}
-
-/* To the first one from `thread` on that has none. */
-static void give_stack(struct thread *thread, enum thread_kind kind, uint8_t *stack)
-{
-    while (thread->stack != NULL)
-        thread++;
-    thread->stack = stack;
-    thread->stack_bytes = THREAD_PROGRAM_STACK_BYTES;
-    kind_count[kind]--;
-}
-
-void threads_give_stack(struct thread *stackless, uint8_t *stack)
-{
-    CHECK(stackless->stack == NULL);
-    give_stack(stackless, THREAD_PROGRAM, stack);
-}
-
-uint8_t *threads_take_stack(struct thread *thread)
-{
-    uint8_t *stack = thread->stack;
-    CHECK(thread->state == THREAD_FREE && thread->place == THREAD_PROGRAM);
-    thread->stack = NULL;
-    kind_count[THREAD_PROGRAM]++;
-    return stack;
-}
-
-void threads_give_session_stack(uint8_t *stack)
-{
-    CHECK(threads_lack_session_stack());
-    give_stack(threads, THREAD_SESSION, stack);
-}
-
-/* --- Run queue ------------------------------------------------------------------------------------------ */
-
-/* `previous` NULL: at the front. */
-static void insert_after(struct queue *queue, struct thread *previous, struct thread *thread)
-{
-    struct thread **link = previous != NULL ? &previous->next : &queue->first;
-    thread->previous = previous;
-    thread->next = *link;
-    *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread;
-    *link = thread;
-}
-
-static void append(struct queue *queue, struct thread *thread)
-{
-    insert_after(queue, queue->last, thread);
-}
-
-static void take_out(struct queue *queue, struct thread *thread)
-{
-    *(thread->previous != NULL ? &thread->previous->next : &queue->first) = thread->next;
-    *(thread->next != NULL ? &thread->next->previous : &queue->last) = thread->previous;
-    thread->next = thread->previous = NULL;
-}
-
-static struct queue *run_queue_of(const struct thread *thread)
-{
-    return thread->priority != 0 ? &urgent : &others;
-}
-
-static bool is_queued(const struct thread *thread)
-{
-    return thread->state == THREAD_RUNNABLE &&
-           (thread->previous != NULL || run_queue_of(thread)->first == thread);
-}
-
-/* Searches from both ends: many threads may wake at once, or many compute. */
-static struct thread *last_light(void)
-{
-    struct thread *front = others.first, *back = others.last;
-    for (; front != NULL && front->is_light && !back->is_light; back = back->previous)
-        front = front->next;
-    return front == NULL || back->is_light ? back : front->previous;
-}
-
-/* `is_ahead`: of real-time threads with the same priority. */
-static void enqueue(struct thread *thread, bool is_ahead)
-{
-    thread->state = THREAD_RUNNABLE;
-    if (thread->priority == 0) {
-        insert_after(&others, thread->is_light ? last_light() : others.last, thread);
-        return;
-    }
-    struct thread *previous = urgent.last;
-    while (previous != NULL && previous->priority < thread->priority + is_ahead)
-        previous = previous->previous;
-    insert_after(&urgent, previous, thread);
-}
-
-/* A waiter that gives up on a lock must get past the owner, which has inherited its priority. */
-static void queue_append(struct thread *thread)
-{
-    enqueue(thread, thread->lock_owner != NULL);
-}
+/* --- Parked threads --------------------------------------------------------------------------- */
 
 static struct queue *parked_for(const void *awaited)
 {
@@ -247,7 +68,7 @@ static void take_parked(struct thread *thread)
 {
     if (thread->priority != 0)
         first_due_ns = 0;
-    take_out(parked_for(thread->awaited), thread);
+    queue_remove(parked_for(thread->awaited), thread);
 }
 
 /* What it has used beyond its credit. `charge` keeps that small, so a larger number has wrapped. */
@@ -261,54 +82,10 @@ static void unpark(struct thread *thread)
 {
     take_parked(thread);
     thread->is_light = lead_us(thread) < THREAD_LIGHT_US;
-    queue_append(thread);
-}
-
-static struct thread *queue_take(void)
-{
-    const bool is_urgent =
-        urgent.first != NULL && (others.first == NULL || urgent.first->priority > others_go_first);
-    struct queue *queue = is_urgent ? &urgent : &others;
-    struct thread *thread = queue->first;
-    if (thread != NULL)
-        take_out(queue, thread);
-    return thread;
+    run_queue_append(thread);
 }
 
 /* --- Threads -------------------------------------------------------------------------------------------- */
-
-/* Of what clients send, how much has places of threads that programs start. */
-static unsigned count_lodgers(void)
-{
-    unsigned count = 0;
-    for (const struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread))
-        count += thread->kind != thread->place;
-    return count;
-}
-
-unsigned threads_left(enum thread_kind kind)
-{
-    unsigned left = slots_of(kind) - kind_count[kind];
-    if (kind != THREAD_EXEC)
-        return left;
-    unsigned more = THREADS_EXEC_MORE_MAX - count_lodgers(), room = threads_left(THREAD_PROGRAM);
-    return left + (more < room ? more : room);
-}
-
-static struct thread *free_slot(enum thread_kind kind)
-{
-    if (kind_count[kind] >= slots_of(kind))
-        return NULL;
-    unsigned first = kind == THREAD_PROGRAM ? THREADS_SESSION_MAX + THREADS_EXEC_MAX : 0;
-    unsigned end = kind == THREAD_PROGRAM ? table_length() : THREADS_SESSION_MAX + THREADS_EXEC_MAX;
-    for (unsigned i = first; i < end; i++) {
-        if (thread_at(i)->state != THREAD_FREE || thread_at(i)->stack == NULL)
-            continue;
-        threads_used = i >= threads_used ? i + 1 : threads_used;
-        return thread_at(i);
-    }
-    return NULL;
-}
 
 /* As thread_switch_stacks leaves a stack: r15 r14 r13 r12 rbx rbp, return address. */
 static void take_up(struct thread *thread, uintptr_t *stack, const uintptr_t kept[7])
@@ -316,7 +93,7 @@ static void take_up(struct thread *thread, uintptr_t *stack, const uintptr_t kep
     for (unsigned i = 0; i < 7; i++)
         *--stack = kept[i];
     thread->stack_pointer = (uintptr_t)stack;
-    queue_append(thread);
+    run_queue_append(thread);
 }
 
 void thread_begin_again(struct thread *thread)
@@ -341,38 +118,11 @@ void thread_replace_stack(uint8_t *stack)
     write_canary(threads_running);
 }
 
-static bool is_number_used(uint32_t number)
-{
-    const struct thread *thread = threads_next(NULL);
-    while (thread != NULL && thread->number != number)
-        thread = threads_next(thread);
-    return thread != NULL;
-}
-
-static uint32_t new_number(void)
-{
-    do {
-        if (++last_number == 0)
-            STATE(numbers_have_wrapped) = true;
-    } while (STATE(numbers_have_wrapped) && (last_number == 0 || is_number_used(last_number)));
-    return last_number;
-}
-
-uint32_t threads_last_number(void)
-{
-    return last_number;
-}
-
 struct thread *thread_create(enum thread_kind kind, void (*entry)(void *), void *argument, struct session *session)
 {
-    enum thread_kind place = kind == THREAD_EXEC && kind_count[kind] >= kind_max[kind] ? THREAD_PROGRAM : kind;
-    struct thread *thread = threads_left(kind) == 0 ? NULL : free_slot(place);
+    struct thread *thread = thread_table_take(kind);
     if (thread == NULL)
         return NULL;
-    kind_count[place]++;
-    thread->kind = kind;
-    thread->place = place;
-    thread->number = new_number();
     thread->session = session;
     thread->exec = NULL;
     thread->sent = kind == THREAD_EXEC;
@@ -400,8 +150,7 @@ void thread_discard(struct thread *thread)
 {
     CHECK(thread->state == THREAD_PARKED);
     take_parked(thread);
-    thread->state = THREAD_FREE;
-    kind_count[thread->place]--;
+    thread_table_free(thread);
     threads_wake_all(&threads_exit_event);
 }
 
@@ -447,7 +196,7 @@ static void yield(bool stays_ahead)
     CHECK(threads_running != NULL);
     check_canary(threads_running);
     threads_running->is_light &= stays_ahead;
-    enqueue(threads_running, stays_ahead);
+    run_queue_insert(threads_running, stays_ahead);
     to_scheduler(threads_running);
 }
 
@@ -487,7 +236,7 @@ bool threads_await_pages(void)
 
 bool thread_yield_is_due(void)
 {
-    if (urgent.first != NULL || others.first != NULL || abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due())
+    if (threads_have_runnable() || abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due())
         return true;
     return threads_commit_epoch != 0 || arrivals.is_awaited ||
            (next_deadline_ns != ABI_NEVER && abi_clock() >= next_deadline_ns);
@@ -508,7 +257,7 @@ bool thread_park(const void *awaited, uint64_t deadline_ns)
         thread->state = THREAD_PARKED;
         thread->awaited = awaited;
         thread->deadline_ns = deadline_ns;
-        append(parked_for(awaited), thread);
+        queue_append(parked_for(awaited), thread);
         if (deadline_ns < parked_due_ns)
             parked_due_ns = deadline_ns;
         if (thread->priority != 0 && deadline_ns < first_due_ns)
@@ -547,8 +296,7 @@ _Noreturn void thread_exit(void)
     CHECK(thread != NULL);
     check_canary(thread);
     thread_set_priority(thread, 0);
-    thread->state = THREAD_FREE;
-    kind_count[thread->place]--;
+    thread_table_free(thread);
     threads_wake_all(&threads_exit_event);
     to_scheduler(thread);
     world_stop("a thread that ended was run again");
@@ -565,70 +313,25 @@ void threads_release(void)
         if (thread->holder != threads_running)
             continue;
         thread->holder = NULL;
-        if (thread->state == THREAD_RUNNABLE && !is_queued(thread))
-            queue_append(thread);
-    }
-}
-
-static void hold_queued(struct queue *queue)
-{
-    struct thread *first = queue->first;
-    *queue = (struct queue){.first = NULL};
-    for (struct thread *thread = first, *next; thread != NULL; thread = next) {
-        next = thread->next;
-        if (thread->running)
-            thread->state = THREAD_RESTS;
-        else
-            append(queue, thread);
+        if (thread->state == THREAD_RUNNABLE && !run_queue_has(thread))
+            run_queue_append(thread);
     }
 }
 
 void threads_hold_programs(void)
 {
     CHECK(threads_running == NULL);
-    hold_queued(&urgent);
-    hold_queued(&others);
+    run_queue_hold_programs();
     for (size_t i = 0; i < sizeof parked / sizeof *parked; i++)
-        hold_queued(&parked[i]);
+        queue_hold_programs(&parked[i]);
 }
 
 void thread_set_priority(struct thread *thread, uint8_t priority)
 {
-    const uint8_t before = thread->priority;
-    if (priority == before)
+    if (priority == thread->priority)
         return;
-    const bool was_queued = is_queued(thread);
-    if (was_queued)
-        take_out(run_queue_of(thread), thread);
-    thread->priority = priority;
-    if (was_queued)
-        enqueue(thread, priority < before);
-    STATE(realtime_count) += before == 0;
-    STATE(realtime_count) -= priority == 0;
+    run_queue_set_priority(thread, priority);
     first_due_ns = 0;
-}
-
-void thread_move_behind_equals(struct thread *thread)
-{
-    if (!is_queued(thread))
-        return;
-    take_out(run_queue_of(thread), thread);
-    enqueue(thread, false);
-}
-
-bool threads_have_realtime(void)
-{
-    return STATE(realtime_count) != 0;
-}
-
-bool threads_have_runnable(void)
-{
-    return urgent.first != NULL || others.first != NULL;
-}
-
-uint8_t threads_top_priority(void)
-{
-    return urgent.first == NULL ? 0 : urgent.first->priority;
 }
 
 uint64_t threads_realtime_due_ns(void)
@@ -646,47 +349,9 @@ uint64_t threads_realtime_due_ns(void)
     return nearest;
 }
 
-void threads_let_others_lead(uint8_t priority)
-{
-    others_go_first = priority;
-}
-
-uint8_t threads_others_lead(void)
-{
-    return (uint8_t)others_go_first;
-}
-
-struct thread *threads_first_waiting(void)
-{
-    return others.first;
-}
-
-bool threads_light_waits(void)
-{
-    return others.first != NULL && others.first->is_light;
-}
-
 uint64_t threads_parked_due_ns(void)
 {
     return parked_due_ns;
-}
-
-void thread_run_next(struct thread *thread)
-{
-    if (thread->priority != 0 || !is_queued(thread) || others.first == thread)
-        return;
-    take_out(&others, thread);
-    insert_after(&others, NULL, thread);
-}
-
-struct thread *threads_next(const struct thread *previous)
-{
-    unsigned i = previous == NULL ? 0 : TABLE_INDEX(threads, previous) + 1;
-    for (; i < threads_used; i++) {
-        if (thread_at(i)->state != THREAD_FREE)
-            return thread_at(i);
-    }
-    return NULL;
 }
 
 void thread_stack_range(const struct thread *thread, uintptr_t *low, uintptr_t *high)
@@ -702,7 +367,7 @@ void thread_stack_range(const struct thread *thread, uintptr_t *low, uintptr_t *
 static uint64_t wake_due(uint64_t now_ns)
 {
     uint64_t nearest = ABI_NEVER;
-    if (now_ns < parked_due_ns && (urgent.first != NULL || others.first != NULL))
+    if (now_ns < parked_due_ns && threads_have_runnable())
         return parked_due_ns;
     for (unsigned i = 0; i < threads_used; i++) {
         struct thread *thread = thread_at(i);
@@ -797,7 +462,7 @@ static uint32_t bounded_us(uint64_t ns)
 /* For a round in which it has run. A short one that delayed nobody is free: it changes no page. */
 static void charge(struct thread *thread, uint64_t ns)
 {
-    if (others.first == NULL && ns < 1000ull * THREAD_LIGHT_US)
+    if (threads_first_waiting() == NULL && ns < 1000ull * THREAD_LIGHT_US)
         return;
     const uint32_t us = bounded_us(lead_us(thread) * 1000ull + ns);
     if (!thread->is_light)
@@ -828,7 +493,7 @@ _Noreturn void threads_run(void)
         uint64_t due_ns = poll_due_ns < thread_due_ns ? poll_due_ns : thread_due_ns;
         if (due_ns != next_deadline_ns)
             next_deadline_ns = due_ns;
-        struct thread *thread = queue_take();
+        struct thread *thread = run_queue_take();
         const uint64_t began_ns = now_ns;
         if (thread != NULL) {
             now_ns = run(thread);
@@ -851,7 +516,7 @@ bool threads_take_back(void)
     for (struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread))
         thread_wake(thread);
     struct thread *thread;
-    while ((thread = queue_take()) != NULL)
+    while ((thread = run_queue_take()) != NULL)
         (void)run(thread);
     for (thread = threads_next(NULL); thread != NULL; thread = threads_next(thread)) {
         if (thread->state != THREAD_RESTS)
@@ -865,7 +530,7 @@ void threads_let_go_on(void)
     threads_rest = false;
     for (struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread)) {
         if (thread->state == THREAD_RESTS)
-            queue_append(thread);
+            run_queue_append(thread);
     }
 }
 
@@ -878,23 +543,6 @@ void thread_rest(void *at, unsigned how)
     thread->state = THREAD_RESTS;
     to_scheduler(thread);
 }
-
-/* Five unused members were removed, and those behind them moved down. */
-static void convert_threads(struct state_memory *memory)
-{
-    (void)memory;
-    for (struct thread *thread = threads; thread < threads + THREADS_STATIC; thread++) {
-        struct thread_before_5 old;
-        memcpy(&old, thread, sizeof old);
-        thread->at_prompt = old.at_prompt;
-        thread->since_ns = old.since_ns;
-        memcpy(thread->runs, old.runs, sizeof old.runs);
-        const size_t used_bytes = offsetof(struct thread, priority);
-        memset((char *)thread + used_bytes, 0, sizeof *thread - used_bytes);
-    }
-}
-
-STATE_CONVERSION(5, thread, NULL, convert_threads);
 
 void threads_take_over(const struct threads_hooks *threads_hooks)
 {

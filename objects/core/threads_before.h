@@ -1,4 +1,4 @@
-/* Earlier layouts of struct thread, for its conversions in threads.c (state.h). */
+/* Earlier layouts of struct thread, for its conversions in thread_table.c (state.h). */
 #ifndef OBJECTS_CORE_THREADS_BEFORE_H
 #define OBJECTS_CORE_THREADS_BEFORE_H
 

@@ -1,7 +1,7 @@
 /* Runs lwIP's TCP, ARP and reassembly timers on demand, like a tickless kernel.
  *
  * Idle connections, listeners and ARP entries need no ticks (IDLE). Skipped ticks are accounted for
- * from the world's clock. Called only by network.c. */
+ * from the world's clock. Called by network.c and pressure.c. */
 #ifndef OBJECTS_TICKS_H
 #define OBJECTS_TICKS_H
 

@@ -8,7 +8,7 @@
  * only while its data is read and nearly all buffers are free, and for 18 connections at a time.
  * One that has received no bulk data for a second loses its slot to another.
  *
- * Called by streams, by the world's own ports, and by network.c. */
+ * Called by streams, by the world's own ports, by network.c and by pressure.c. */
 #ifndef OBJECTS_NETWORK_WINDOW_H
 #define OBJECTS_NETWORK_WINDOW_H
 

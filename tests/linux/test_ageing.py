@@ -160,7 +160,7 @@ class TenYears(unittest.TestCase):
         for year in range(10):
             self.reboot(year + 2)
             self.start_residents()
-            set_counter(self.world, "threads.c last_number", 2**32 - 9)
+            set_counter(self.world, "thread_table.c last_number", 2**32 - 9)
             set_counter(self.world, "process.c last_id", 2**22 - 9)
             before = self.report()
             for month in range(1, 13):

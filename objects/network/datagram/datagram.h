@@ -135,7 +135,7 @@ unsigned dgram_ready(const struct dgram_socket *dgram);
 void dgram_local(const struct dgram_socket *dgram, struct endpoint *local);
 bool dgram_remote(const struct dgram_socket *dgram, struct endpoint *remote);
 
-/* For network.c: wakes senders when memory or a frame is free again. */
+/* For network.c and pressure.c: wakes senders when memory or a frame is free again. */
 void mailboxes_note_room(void);
 
 #endif
