@@ -359,52 +359,85 @@ static uint64_t run_agent(void)
     return deadline_ns;
 }
 
+/* Returns when the node is due again. */
+static uint64_t tick_node(struct node *node)
+{
+    node_tick(node);
+    heed_power_button(node);
+    poll_cores();
+    const uint64_t deadline_ns = node_deadline_ns(node);
+    if (deadline_ns > timer_now_ns()) {
+        return deadline_ns;
+    }
+    /* The tick has made more due. That costs less now than after a turn of the world, which the
+     * timer would have to end. */
+    node_tick(node);
+    poll_cores();
+    return node_deadline_ns(node);
+}
+
+/* Returns when the log is due again. */
+static uint64_t flush_output(void)
+{
+    net_flush();
+    return log_poll();
+}
+
+/* True: that has stopped the world, so the node has work. */
+static bool preempt_for_frames(struct node *node)
+{
+    if (!has_programs(node) || !node_world_runnable(node)) {
+        return false;
+    }
+    programs_heed_frames(node, (struct user_registers *)node_world_registers(node));
+    return !node_world_runnable(node);
+}
+
+/* Until the deadline, but for WORLD_TURN_NS_MIN at least. */
+static void give_turn(struct node *node, uint64_t now_ns, uint64_t deadline_ns)
+{
+    static uint64_t missed_ns; /* since when the world has waited for a page; 0: it has not */
+    const uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;
+    if (has_programs(node)) {
+        void *registers = node_world_registers(node);
+        if (missed_ns != 0) {
+            programs_count_wait(registers, now_ns - missed_ns);
+        }
+        deadline_ns = earliest(deadline_ns, programs_tick_due_ns(registers, now_ns));
+    }
+    timer_arm(deadline_ns < least_until_ns ? least_until_ns : deadline_ns);
+    run_world(node, now_ns);
+    missed_ns = node_world_awaits_page(node) ? timer_now_ns() : 0;
+}
+
+static void idle(struct node *node, bool is_emulated, uint64_t now_ns, uint64_t deadline_ns)
+{
+    if (is_emulated && run_dry(node, now_ns)) {
+        return;
+    }
+    timer_arm(deadline_ns);
+    halt();
+}
+
 void loop_run(struct node *node, bool is_emulated)
 {
-    uint64_t missed_ns = 0; /* since when the world has waited for a page; 0: it has not */
     log_defer();
     for (;;) {
-        uint64_t interrupts = trap_interrupt_count();
+        const uint64_t interrupts = trap_interrupt_count();
         bool more = deliver(node);
-        const uint64_t agent_ns = run_agent();
-        node_tick(node);
-        heed_power_button(node);
-        poll_cores();
-        uint64_t deadline_ns = node_deadline_ns(node);
-        if (deadline_ns <= timer_now_ns()) {
-            node_tick(node); /* what the first one made due: dearer behind a turn of the world, which the timer would have to end */
-            poll_cores();
-            deadline_ns = node_deadline_ns(node);
-        }
-        net_flush();
-        deadline_ns = earliest(deadline_ns, log_poll());
-        /* A read or a probe has waited, and with its own interrupt another device's may have been taken. */
+        uint64_t deadline_ns = run_agent();
+        deadline_ns = earliest(deadline_ns, tick_node(node));
+        deadline_ns = earliest(deadline_ns, flush_output());
+        /* A read or a probe has waited, and may have taken another device's interrupt too. */
         more |= trap_interrupt_count() != interrupts;
 
-        uint64_t now_ns = timer_now_ns();
-        deadline_ns = earliest(earliest(deadline_ns, agent_ns), devices_deadline_ns(now_ns));
-        if (has_programs(node) && node_world_runnable(node)) {
-            programs_heed_frames(node, (struct user_registers *)node_world_registers(node));
-            more |= !node_world_runnable(node);
-        }
+        const uint64_t now_ns = timer_now_ns();
+        deadline_ns = earliest(deadline_ns, devices_deadline_ns(now_ns));
+        more |= preempt_for_frames(node);
         if (node_world_runnable(node)) {
-            uint64_t least_until_ns = now_ns + WORLD_TURN_NS_MIN;
-            if (has_programs(node)) {
-                void *registers = node_world_registers(node);
-                if (missed_ns != 0) {
-                    programs_count_wait(registers, now_ns - missed_ns);
-                }
-                deadline_ns = earliest(deadline_ns, programs_tick_due_ns(registers, now_ns));
-            }
-            timer_arm(more || deadline_ns < least_until_ns ? least_until_ns : deadline_ns);
-            run_world(node, now_ns);
-            missed_ns = node_world_awaits_page(node) ? timer_now_ns() : 0;
+            give_turn(node, now_ns, more ? now_ns : deadline_ns);
         } else if (!more && deadline_ns > now_ns) {
-            if (is_emulated && run_dry(node, now_ns)) {
-                continue;
-            }
-            timer_arm(deadline_ns);
-            halt();
+            idle(node, is_emulated, now_ns, deadline_ns);
         }
     }
 }
