@@ -60,6 +60,14 @@ static inline void abi_require(enum abi_call number, uint64_t a, uint64_t b, uin
         abi_call_refused(number, result);
 }
 
+/* A call that logs an event. The node drops those beyond its rate, and logs that it does. */
+static inline void abi_log_event(enum abi_call number, const char *text, uint64_t argument)
+{
+    int64_t result = abi_call(number, (uint64_t)text, __builtin_strlen(text), argument);
+    if (result < 0 && result != -ABI_EAGAIN)
+        abi_call_refused(number, result);
+}
+
 /* The world's monotonic clock, ns. */
 static inline uint64_t abi_clock(void)
 {

@@ -53,9 +53,7 @@ static const struct defect_note *last_note(void)
 void defects_start(void)
 {
     entry_undos_seen = STATE(undos_reported) = last_undo()->count;
-    const int64_t result = abi_call(ABI_CALL_WATCH, (uint64_t)&entry_watch, WATCHDOG_NS, 0);
-    if (result < 0 && result != -ABI_ENOSYS)
-        abi_call_refused(ABI_CALL_WATCH, result);
+    abi_require(ABI_CALL_WATCH, (uint64_t)&entry_watch, WATCHDOG_NS, 0);
 }
 
 /* The reason stands last, where the kernel's bound may cut it. */
@@ -70,8 +68,7 @@ static void report(const struct defect_note *note, const char *outcome)
                        note->call == 0 ? "a fault or signal" : calls_name(note->call - 1),
                        note->process, note->name, outcome, note->reason);
     text[ABI_REPORT_BYTES_MAX] = '\0';
-    if (abi_call(ABI_CALL_REPORT, (uint64_t)text, strlen(text), 0) == -ABI_ENOSYS)
-        console_log(text);
+    abi_log_event(ABI_CALL_REPORT, text, 0);
 }
 
 /* --- When the defect shows -------------------------------------------------------------------- */
@@ -131,7 +128,7 @@ _Noreturn void world_defect(const char *reason)
     describe(&note, reason);
     if (note.process != 0 || note.packet.exists || note.strikes < STRIKES_MAX) {
         const int64_t refusal = abi_call(ABI_CALL_UNDO, (uint64_t)&note, sizeof note, 0);
-        if (refusal != -ABI_EAGAIN && refusal != -ABI_ENOSYS)
+        if (refusal != -ABI_EAGAIN)
             world_stop(reason);
     }
     abandon_call(&note);

@@ -70,9 +70,7 @@ static const char *apply(struct word word)
                "stop it first";
     lending_recall_all(); /* other cores run only isolated programs */
     isolation_switch(word_is(word, "isolation-on"));
-    return isolation_state() == ABI_HEALTH_OLD_KERNEL
-               ? "it takes effect only on nodes of release 0.4.0 or later"
-               : NULL;
+    return NULL;
 }
 
 static void begin(struct connection *connection, struct words words)

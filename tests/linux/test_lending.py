@@ -71,7 +71,7 @@ class Lending(unittest.TestCase):
         client.socket.sendall(b"\n.")
         client.expect("ready\ndone\n")
 
-    def test_a_lent_thread_continues_on_an_older_kernel(self):
+    def test_a_lent_thread_continues_on_a_node_that_takes_no_loans(self):
         self.check_progress_after(lambda: self.resume(cores=0))
 
     def test_a_lent_thread_continues_after_a_live_update(self):

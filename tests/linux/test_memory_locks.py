@@ -39,12 +39,3 @@ class MemoryLocks(unittest.TestCase):
 
     def test_shm_lock_lasts_without_a_mapping_and_has_both_bounds(self):
         self.check("segments")
-
-    def test_an_older_kernel_is_reported_and_new_locks_fail(self):
-        program = self.start("older")
-        program.expect("locked\n")
-        self.world.command("forget-locks")
-        program.send("x")
-        program.expect("ok\n")
-        with open(self.world.log_path) as log:
-            self.assertEqual(log.read().count("the leader's kernel is older"), 1)

@@ -1,8 +1,8 @@
 /* Other cores that never execute an instruction: ABI_CALL_LEND returns each thread late and
  * unchanged. HAND_OFF=N in the environment or `cores N` sets their number. Without either, the
- * calls fail as on an older kernel. The world stops if it breaks a rule of include/abi_cores.h.
+ * node has one core. The world stops if it breaks a rule of include/abi_cores.h.
  *
- *   cores N   the setting from the next resume on; 0: an older kernel
+ *   cores N   the setting from the next resume on; 0: one core, and no loans
  *   stall N   1: threads seem to compute until they are recalled; 0: they return again
  *   loans     prints how many threads are lent, and how many have been */
 #include <stdio.h>
@@ -79,7 +79,7 @@ int64_t call_cores(uint64_t number, uint64_t argument)
     cores.is_set = true;
     forget_at_resume();
     if (cores.count == 0 || cores.count > ABI_CORES_MAX)
-        return -ABI_ENOSYS;
+        return number == ABI_CALL_CPU_NUMBER ? 0 : -ABI_ENOSYS;
     if (number == ABI_CALL_LEND)
         return lend((struct abi_slot *)argument);
     if (number == ABI_CALL_RECALL)

@@ -7,7 +7,6 @@
  *   disk 0|1      whether reads end. One for which the whole world waits always does
  *   throttle 0|1  whether programs' first writes to pages are told as misses
  *   lose TEXT     no node can read the pages that begin with this text
- *   forget-locks  the world resumes on a kernel that pages, but knows no locks
  *   grow MIB      the world has this size from now on
  *   paging        "told N stalls N fetches N reads N": misses of a thread and of the whole world,
  *                 ABI_CALL_FETCH, and pages */
@@ -39,7 +38,6 @@ static struct {
     unsigned reading_count;
     uint64_t arrivals, told, stalls, fetches, reads, resident;
 } cache;
-static bool ignores_locks;
 
 /* --- The heap --------------------------------------------------------------------------------- */
 
@@ -235,7 +233,7 @@ int64_t call_paging(uint64_t what)
         [ABI_PAGING_THROTTLED] = cache.throttles, [ABI_PAGING_MISSES] = cache.told + cache.stalls};
     if (cache.frames == 0)
         return -ABI_ENOSYS;
-    if (what == ABI_PAGING_LOCKS_MAX && !ignores_locks)
+    if (what == ABI_PAGING_LOCKS_MAX)
         return (int64_t)cache.frames / 2; /* `evict` takes them all the same */
     if (what == ABI_PAGING_WHOLE)
         return 0; /* a test may evict at any time */
@@ -275,9 +273,6 @@ bool paging_answer(const char *command)
         note_arrival();
     } else if (strncmp(command, "lose ", 5) == 0) {
         lose(command + 5);
-    } else if (strcmp(command, "forget-locks") == 0) {
-        ignores_locks = true;
-        run.info->resumed++;
     } else if (strncmp(command, "grow ", 5) == 0) {
         grow(number << 20);
     } else {

@@ -2,12 +2,10 @@
 
 #include <asm-generic/errno.h>
 #include <linux/mman.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "include/abi_defects.h"
 #include "objects/core/abi_calls.h"
-#include "objects/core/console.h"
 #include "objects/core/state.h"
 #include "objects/core/threads.h"
 #include "objects/linux/files/tree.h"
@@ -25,7 +23,7 @@
 
 /* What mlock_poll has dealt with. */
 struct mlock_reports {
-    uint64_t resumes; /* 1 + the world's count */
+    uint64_t resumes; /* unused; a recorded member keeps its place */
     uint32_t failures;
     uint32_t reserved;
 };
@@ -174,9 +172,6 @@ bool mlock_admits(const struct region *what, uint64_t bytes)
 {
     if ((what->flags & REGION_LOCKED) == 0)
         return true;
-    /* A program that has moved to an older kernel must not lose malloc. mlock_poll reports it. */
-    if (space_future_locks(process_current()->space) != 0 && paging_locked_pages_max() == 0)
-        return fits_limit(bytes);
     return fits_limit(bytes) && fits_share(bytes) &&
            (!is_populated(what, what->flags) || mapping_fits_cache(what, bytes));
 }
@@ -320,8 +315,6 @@ int64_t linux_mlockall(unsigned flags)
         (!range_fits_cache(space, 0, PROGRAMS_END, locks) || space_bytes(space) > mlock_limit() ||
          !fits_share(space_bytes(space) - mlock_bytes(space, 0, PROGRAMS_END))))
         return -ENOMEM;
-    if (paging_locked_pages_max() == 0)
-        return -ENOMEM;
     const unsigned future = space_future_locks(space);
     const bool had_locks = mlock_bytes(space, 0, PROGRAMS_END) > 0;
     space_set_future_locks(space, (flags & MCL_FUTURE) != 0 ? locks : 0);
@@ -347,29 +340,16 @@ int64_t linux_munlockall(void)
 
 /* --- Events, and earlier releases ------------------------------------------------------------- */
 
-static void report(const char *reason)
-{
-    char text[ABI_REPORT_BYTES_MAX];
-    (void)snprintf(text, sizeof text, "locked memory may leave RAM: %s", reason);
-    if (abi_call(ABI_CALL_REPORT, (uint64_t)text, strlen(text), 0) == -ABI_ENOSYS)
-        console_log(text);
-}
-
 void mlock_poll(void)
 {
-    const struct frame_locks_use use = frame_locks_use();
-    if (use.frames == 0 && use.failures == 0)
+    const uint32_t failures = frame_locks_use().failures;
+    if (STATE(mlock_reports).failures == failures)
         return;
-    struct mlock_reports *reports = &STATE(mlock_reports);
-    if (reports->failures != use.failures) {
-        reports->failures = use.failures;
-        report("the world was too full to record a lock; free some space, and restart the program");
-    }
-    if (use.frames > 0 && reports->resumes != abi_info()->resumed + 1) {
-        reports->resumes = abi_info()->resumed + 1;
-        if (paging_locked_pages_max() == 0)
-            report("the leader's kernel is older than release 0.13; run `eidolon upgrade`");
-    }
+    STATE(mlock_reports).failures = failures;
+    char text[] = "locked memory may leave RAM: the world was too full to record a lock; free some "
+                  "space, and restart the program";
+    _Static_assert(sizeof text <= ABI_REPORT_BYTES_MAX, "the kernel takes it");
+    abi_log_event(ABI_CALL_REPORT, text, 0);
 }
 
 /* Releases before 0.13 only marked the regions. */

@@ -30,7 +30,7 @@ bool mlock_admits_file(struct inode *inode);
 /* Locks or unlocks its pages, and those that it gets later. Yields; the caller holds the inode. */
 void mlock_set_file(struct inode *inode, bool is_locked);
 
-/* In each round of the scheduler: logs an event if locks have no effect and no node would say so. */
+/* In each round of the scheduler: logs an event if a lock could not be recorded. */
 void mlock_poll(void);
 
 #endif

@@ -20,7 +20,7 @@ void paging_poll(uint64_t now_ns);
 
 /* Pages that the node's RAM can hold; 0: its kernel does not page. */
 uint64_t paging_cache_pages(void);
-/* How many locked pages the node keeps in RAM. 0: its kernel is older, and may evict any. */
+/* How many locked pages the node keeps in RAM. */
 uint64_t paging_locked_pages_max(void);
 /* These two ask the kernel. */
 uint64_t paging_resident_pages(void);

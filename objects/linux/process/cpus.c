@@ -53,17 +53,8 @@ static uint8_t last_configured(void)
     return count < 1 || count > ABI_CORES_MAX ? 0 : (uint8_t)(count - 1);
 }
 
-static void report_number(void)
-{
-    const int64_t result = abi_call(ABI_CALL_CPU_NUMBER, STATE(cpus).current, 0, 0);
-    if (result != 0 && result != -ABI_ENOSYS)
-        abi_call_refused(ABI_CALL_CPU_NUMBER, result);
-}
-
 void cpus_note_resume(void)
 {
-    if (STATE(cpus).last != 0) /* an older kernel may have refused the last change */
-        report_number();
     const uint8_t last = last_configured();
     if (last <= STATE(cpus).last)
         return;
@@ -104,7 +95,7 @@ void cpus_enter(const struct task *task)
     if (STATE(cpus).current == task->cpu)
         return;
     STATE(cpus).current = task->cpu;
-    report_number();
+    abi_require(ABI_CALL_CPU_NUMBER, task->cpu, 0, 0);
 }
 
 /* --- System calls ----------------------------------------------------------------------------- */

@@ -46,7 +46,7 @@ static bool fault_in_page(const struct abi_fault *fault)
                        (fault->error & FAULT_EXECUTES) != 0);
 }
 
-/* A missing page of a program is brought, and an older kernel has no ABI_FLUSH_PAGE. Any other fault
+/* A missing page of a program is brought, and not each node maps ABI_FLUSH_PAGE. Any other fault
  * is a defect. */
 void entry_on_own_fault(struct registers *registers)
 {

@@ -155,7 +155,7 @@ static void excuse_threads(const struct process *process)
         throttle_excuse(task);
 }
 
-/* Reads the backlog, and the pages dirtied since the last time. False: an older kernel. */
+/* Reads the backlog, and the pages dirtied since the last time. False: there are no epochs. */
 static bool sample(struct throttle *all, uint32_t *pages)
 {
     const int64_t packed = abi_call(ABI_CALL_BACKLOG, 0, 0, 0);

@@ -68,7 +68,7 @@ static int64_t answer(linux_call *call, uint64_t number, const struct registers 
                 registers->r9);
 }
 
-/* The vDSO's calls come here on an older kernel. */
+/* The vDSO's calls come here if another core could not read the clock. */
 static int64_t answer_missing(uint64_t number)
 {
     if (number == ABI_PROGRAM_CLOCK || number == ABI_PROGRAM_WALL_CLOCK)

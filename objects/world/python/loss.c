@@ -168,8 +168,7 @@ void loss_log_event(const char *sentence, bool is_loss)
 {
     char text[ABI_CRASH_EVENT_BYTES_MAX + 1];
     (void)snprintf(text, sizeof text, "%.*s", (int)ABI_CRASH_EVENT_BYTES_MAX, sentence);
-    if (abi_call(ABI_CALL_CRASH_EVENT, (uint64_t)text, strlen(text), is_loss) == -ABI_ENOSYS)
-        console_log(text);
+    abi_log_event(ABI_CALL_CRASH_EVENT, text, is_loss);
 }
 
 static void set_notice(uint64_t lost_ms, uint32_t point)
@@ -193,7 +192,7 @@ static const char *obstacle_of(int64_t result)
     case -ABI_EIO:
         return "no disk could keep it";
     case -ABI_ENOSYS:
-        return "a node's release cannot keep one";
+        return "a temporary copy of the world keeps none";
     default:
         return "it ended before one could be asked for";
     }

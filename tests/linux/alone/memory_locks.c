@@ -126,13 +126,6 @@ static void segments(void)
     EXPECT(shmctl(id, SHM_LOCK, NULL) == 0 && shmctl(id, IPC_RMID, NULL) == 0);
 }
 
-/* The world moves to an older kernel while this waits for input. */
-static void older(void)
-{
-    EXPECT(map(MIB, MAP_LOCKED, -1) != MAP_FAILED && write(1, "locked\n", 7) == 7);
-    EXPECT(getchar() != EOF && mlock(map(MIB, 0, -1), MIB) == -1 && errno == EAGAIN);
-}
-
 static void none(void)
 {
     EXPECT(mlocked() == 0 && unevictable() == 0);
@@ -144,7 +137,7 @@ int main(int count, char **arguments)
         const char *name;
         void (*run)(void);
     } cases[] = {{"mappings", mappings}, {"files", files}, {"bounds", bounds}, {"sparse", sparse},
-                 {"segments", segments}, {"older", older}, {"none", none}};
+                 {"segments", segments}, {"none", none}};
     for (size_t i = 0; count == 2 && i < sizeof cases / sizeof *cases; i++) {
         if (strcmp(arguments[1], cases[i].name) == 0) {
             cases[i].run();
