@@ -149,14 +149,14 @@ class LiesTest(WorldTest):
     def test_huge_message_is_passed_over_in_bounded_memory(self):
         peer = self.connect()
         peer.accept()
-        used = int(self.world.value("import eidolon, gc; gc.collect(); print(eidolon.memory()[1])"))
+        used = int(self.world.value("import eidolon as e, gc; gc.collect(); print(e.memory()[1])"))
         peer.send(publish(b"tank/set", b"7" * HUGE, 0x32, b"\0\7") + publish(b"tank/set", b"8"))
         self.assertEqual(peer.expect(0x40), b"\0\7")
         self.wait_value("level.value, len(site.dropped)", "(8, 1)")
         self.assertEqual(
             self.world.value("site.dropped['tank/set']"), "(1, 'longer than 4096 bytes')"
         )
-        after = int(self.world.value("import eidolon, gc; gc.collect(); print(eidolon.memory()[1])"))
+        after = int(self.world.value("import eidolon as e, gc; gc.collect(); print(e.memory()[1])"))
         self.assertLess(after - used, HUGE // 10)
 
     def test_topics_that_nobody_reads_are_counted_as_others(self):

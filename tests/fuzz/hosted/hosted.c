@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/abi_defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"
@@ -97,6 +98,7 @@ int64_t hosted_kernel(uint64_t a, uint64_t b, uint64_t c, uint64_t number)
         return 1;
     case ABI_CALL_TICK:
     case ABI_CALL_FAULT:
+    case ABI_CALL_REPORT:
         return 0;
     case ABI_CALL_SPACE:
         snapshot_use_space(a);

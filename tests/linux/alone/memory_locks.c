@@ -136,8 +136,8 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"mappings", mappings}, {"files", files}, {"bounds", bounds}, {"sparse", sparse},
-                 {"segments", segments}, {"none", none}};
+    } cases[] = {{"mappings", mappings}, {"files", files},       {"bounds", bounds},
+                 {"sparse", sparse},     {"segments", segments}, {"none", none}};
     for (size_t i = 0; count == 2 && i < sizeof cases / sizeof *cases; i++) {
         if (strcmp(arguments[1], cases[i].name) == 0) {
             cases[i].run();

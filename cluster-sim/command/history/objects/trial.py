@@ -106,7 +106,7 @@ def uses_of_removed_names() -> Iterator[str]:
     """The trial loads objects in the old Python, which still has them."""
     found: dict[str, set[str]] = {}
     for one in gc.get_objects():
-        if type(one) is types.FunctionType and (
+        if issubclass(type(one), types.FunctionType) and (
                 names := REMOVED_NAMES.intersection(one.__code__.co_names)):
             if not values.is_library(one.__globals__.get("__name__")):
                 found.setdefault(one.__code__.co_filename, set()).update(names)
