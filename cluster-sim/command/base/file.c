@@ -7,8 +7,8 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -325,44 +325,16 @@ bool parse_number(const char *text, uint64_t least, uint64_t most, uint64_t *num
     return true;
 }
 
-static int hex_digit(char digit)
-{
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    if (digit >= 'a' && digit <= 'f') {
-        return digit - 'a' + 10;
-    }
-    if (digit >= 'A' && digit <= 'F') {
-        return digit - 'A' + 10;
-    }
-    return -1;
-}
-
 void format_hex(const uint8_t *data, size_t bytes, char *text)
 {
-    static const char digits[] = "0123456789abcdef";
-    for (size_t at = 0; at < bytes; at++) {
-        text[2 * at] = digits[data[at] >> 4];
-        text[2 * at + 1] = digits[data[at] & 15];
-    }
-    text[2 * bytes] = 0;
+    sodium_bin2hex(text, 2 * bytes + 1, data, bytes);
 }
 
 bool parse_hex(const char *text, uint8_t *data, size_t bytes)
 {
-    if (strlen(text) != 2 * bytes) {
-        return false;
-    }
-    for (size_t at = 0; at < 2 * bytes; at++) {
-        if (hex_digit(text[at]) < 0) {
-            return false;
-        }
-    }
-    for (size_t at = 0; at < bytes; at++) {
-        data[at] = (uint8_t)(hex_digit(text[2 * at]) << 4 | hex_digit(text[2 * at + 1]));
-    }
-    return true;
+    /* Checked first, so that `data` stays untouched on failure. */
+    return strspn(text, "0123456789abcdefABCDEF") == 2 * bytes && text[2 * bytes] == 0 &&
+           sodium_hex2bin(data, bytes, text, 2 * bytes, NULL, NULL, NULL) == 0;
 }
 
 bool interrupt_waits(void)

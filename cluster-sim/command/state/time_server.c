@@ -3,9 +3,9 @@
 #include <arpa/inet.h>
 #include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/boot_config.h"
 
@@ -37,10 +37,8 @@ enum outcome time_server_parse(const char *text, struct time_server *out)
         return refuse(text);
     }
     if (text[bytes] == ':') {
-        char *end;
-        unsigned long port = strtoul(text + bytes + 1, &end, 10);
-        if (text[bytes + 1] < '0' || text[bytes + 1] > '9' || *end != 0 || port == 0 ||
-            port > UINT16_MAX) {
+        uint64_t port;
+        if (!parse_number(text + bytes + 1, 1, UINT16_MAX, &port)) {
             return refuse(text);
         }
         server.port = (uint16_t)port;
