@@ -13,38 +13,39 @@
  *   agent stop        stop the node gracefully; it stays down, even if the host reboots
  *   agent leave       the same, after a leadership transfer; replies when the node is down, at
  *                     most a little after COMMAND_LEAVE_MS
- *   agent drain       as `leave`, with AGENT_DRAINED as the reason (since release 0.16)
+ *   agent drain       as `leave`, with AGENT_DRAINED as the reason
  *   agent kill        stop it as a power failure would
  *   agent log FROM    a chunk of the node's log at offset FROM: `log next N end 0|1` and, unless
  *                     it is empty, `data BASE64`. N: the next offset; end 1: no more data yet
  *   agent log older FROM
- *                     hosts only, since release 0.14: the same of the log before its last rotation
+ *                     hosts only: the same of the log before its last rotation
  *   agent events MS   the node's events since MS (ms since 1970), oldest first: lines
  *                     `event TIME LEVEL KIND sentence` (cluster-sim/command/state/event_file.h),
  *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more
  *   agent monitor HEX|none
  *                     replace the monitor's public key (Ed25519). It may send `status`,
  *                     `roster get`, and `agent status`, `events`, `log` and `operation`.
- *                     `error STALE` for the last 64 keys that were replaced (since release 0.9)
+ *                     `error STALE` for the last 64 keys that were replaced
  *   agent lease NODE, agent release NODE
- *                     hosts only, since release 0.14: reserve the right to drain NODE for
+ *                     hosts only: reserve the right to drain NODE for
  *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it
  *   agent backup      record the current time as that of the last backup
- *   agent backup file the same, for one that is a single file (since release 0.14.2)
- *   agent disk FROM   AGENT_DISK_PIECE_BYTES of the node's disk image at offset FROM, less at its
- *                     end: `disk bytes N of N` and, unless it is empty, `data BASE64`
+ *   agent backup file the same, for one that is a single file
+ *   agent disk FROM BYTES
+ *                     `disk bytes N of N`, with those bytes of the node's disk image as the reply's
+ *                     data. FROM and BYTES are multiples of 4096; BYTES is at most
+ *                     OWNER_DATA_BYTES_MAX. There are fewer at the disk's end. A bad sector gives
+ *                     fewer or `error IO_ERROR`, and the client then reads single blocks
  *   agent uncache FROM
- *                     drop 1 GiB of that image from the host's page cache (since release 0.9)
+ *                     drop 1 GiB of that image from the host's page cache
  *   agent lose-disk [keep]
  *                     erase the stopped node's disk. keep: it may be the only copy, so a host keeps
  *                     the old image, and a built-in agent refuses unless the store is empty
  *   agent erase       built-in only: erase the stopped node's store, keys and partition table
- *   agent resize MIB  resize the stopped node's memory and disk for a world of MIB; a disk that
- *                     cannot grow is erased (cluster-sim/command/settings/resize.h)
  *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
- *                     the same with each size in MiB, as DIR/cluster has them (since release 0.7).
- *                     CORES is 1 if omitted; agents before release 0.14 refuse it.
- *                     CPU, an enum boot_cpu_level, stays if omitted; those before 0.17 refuse it
+ *                     resize the stopped node, with each size in MiB as DIR/cluster has it; a disk
+ *                     that cannot grow is erased (cluster-sim/command/settings/resize.h).
+ *                     CORES is 1 if omitted. CPU, an enum boot_cpu_level, stays if omitted
  *   agent has-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
  *                     `error STALE` unless the node runs with these
  *   agent check-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
@@ -52,31 +53,28 @@
  *                     MEMORY may be 0. A built-in agent ignores it in the two requests above.
  *                     A line `staging short`: a full world's bundle would no longer fit
  *   agent set-vlan ID:ADDRESS/PREFIX|none
- *                     set the world's VLAN for the node's next start (since release 0.13)
+ *                     set the world's VLAN for the node's next start
  *   agent check-vlan ID:ADDRESS/PREFIX|none
  *                     `error REFUSED` if set-vlan would refuse it; changes nothing
  *   agent set-time-server ADDRESS:PORT|none
  *                     built-in only: store the time server, and tell the running node
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
- *                     (cluster-sim/command/state/disk.h; since release 0.9)
- *   agent settings [all]
- *                     `data BASE64`: a struct agent_settings. Without `all` (since release 0.16)
- *                     in its short form (since release 0.14)
+ *                     (cluster-sim/command/state/disk.h)
+ *   agent settings all
+ *                     `data BASE64`: a struct agent_settings
  *   agent configure BASE64
  *                     apply a struct agent_change (include/agent_settings.h) to the node's next
- *                     start; both halves may have the short form.
- *                     `error STALE`: the settings have changed, or are newer
+ *                     start. `error STALE`: the settings have changed, or are newer
  *   agent operation   `lease left_ms N` and `data BASE64`: a struct agent_operation
- *                     (include/agent_operation.h; since release 0.16)
+ *                     (include/agent_operation.h)
  *   agent operation set BASE64
  *                     store such a record, and renew the lease. `error STALE`: the agent has one
  *                     that is later than its `previous`
  *   agent operation renew HOLDER
  *                     HOLDER runs for OPERATION_LEASE_MS more; kept in RAM. `error STALE`: the
  *                     record has another one
- *   agent kernel FROM BASE64
- *                     upload a chunk of a new kernel at offset FROM, starting with 0
+ *   agent kernel FROM upload a chunk of a new kernel at offset FROM, starting with 0
  *   agent kernel done HEX
  *                     finish the upload; HEX is its BLAKE2b (16 bytes). The next start uses it
  *   agent kernel confirm HEX
@@ -85,7 +83,7 @@
  *   agent kernel extend
  *                     restart the ten minutes after which an unconfirmed trial ends
  *   agent kernel drop such a node forgets an uploaded or failed kernel, or reboots to end a trial
- *   agent bundle FROM BASE64, agent bundle done
+ *   agent bundle FROM, agent bundle done
  *                     upload and stage a bundle (cluster-sim/command/disks/bundle.h) for the
  *                     stopped node: a new disk and the files that belong to it
  *   agent bundle take replace all of the node's state with the staged bundle
@@ -93,18 +91,13 @@
  *   agent raw BASE64  write these bytes to the management port; replies once the port has
  *                     answered a subsequent ping
  *
- * Binary forms (since release 0.14), used if the handshake shows that the agent supports data. The
- * client pipelines them; the agent handles those of one connection in order.
- *   agent kernel FROM, agent bundle FROM
- *                     as above, with the chunk as the request's data: OWNER_DATA_BYTES_MAX bytes,
- *                     or fewer in the last one
- *   agent disk FROM BYTES
- *                     `disk bytes N of N`, with the bytes as the reply's data. FROM and BYTES are
- *                     multiples of 4096; BYTES is at most OWNER_DATA_BYTES_MAX. There are fewer at
- *                     the disk's end. A bad sector gives fewer or `error IO_ERROR`, and the client
- *                     then reads single blocks
+ * A chunk is the request's data: OWNER_DATA_BYTES_MAX bytes, or fewer in the last one. The client
+ * pipelines chunks and reads; the agent handles those of one connection in order.
  *
- * Rosters (since release 0.14). The agent stores its node's newest committed roster, admits exactly
+ * `status`, `stop`, `start` and `kernel` never change: on bare metal the old kernel is the agent
+ * that `upgrade` talks to.
+ *
+ * Rosters. The agent stores its node's newest committed roster, admits exactly
  * its administrators, and keeps a removed node down. A guest may send one of these requests.
  *   agent roster      that roster as the reply's data; `error NOT_FOUND` without one
  *   agent roster keep store the committed roster in the request's data, if it is a later one
@@ -127,7 +120,7 @@
  *   watchdog state none|unverified|verified device NAME|-
  *                     on bare metal. verified: it has reset this machine
  *   unconfined root 0|1 no_seccomp 0|1
- *                     hosts only, since release 0.17: what QEMU lacks, once its node has answered
+ *                     hosts only: what QEMU lacks, once its node has answered
  *   restart due       an earlier agent started QEMU unconfined; this one may confine the next
  *   bundle waits      a bundle is staged, so the node does not start
  *   bundle copying left_mib N
@@ -150,7 +143,5 @@
 
 /* The size of a log chunk. In base64 and with its header line, it fits one reply. */
 #define AGENT_LOG_PIECE_BYTES 11520
-
-#define AGENT_DISK_PIECE_BYTES 8192
 
 #endif

@@ -32,13 +32,13 @@ struct agent_settings {
      * key, the agent takes that identity, and restarts the node with the same disk. */
     uint8_t next_seed[32];
 
-    /* Since release 0.16; the short form ends before these. As in struct boot_config. */
-    uint32_t heartbeat_ms; /* 0: it was read in the short form */
+    /* As in struct boot_config. */
+    uint32_t heartbeat_ms;
     uint32_t election_timeout_ms;
     uint16_t timers_fixed;
     struct time_server time_server;
     uint8_t accel; /* 1 + the host's enum accel; 0 on bare metal. Only a bundle changes it */
-    /* Since release 0.17; zeros before. They cannot be configured. */
+    /* These cannot be configured. */
     uint8_t cpu_level;     /* enum boot_cpu_level */
     uint8_t cpu_level_max; /* what the node's machine offers */
     uint8_t reserved[77];
@@ -56,9 +56,6 @@ struct agent_change {
     struct agent_settings read, wanted;
 };
 
-enum { AGENT_SETTINGS_SHORT_BYTES = 160 };
-
-static_assert(offsetof(struct agent_settings, heartbeat_ms) == AGENT_SETTINGS_SHORT_BYTES, "short");
 static_assert(sizeof(struct agent_settings) == 256, "layout of the agent's protocol");
 
 #endif

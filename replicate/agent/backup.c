@@ -8,37 +8,23 @@ static uint64_t store_bytes(const struct builtin_agent *agent)
     return agent->platform->store_bytes(agent->platform->context);
 }
 
-/* The request's `count` bytes begin at `position` in its buffer. */
-static const uint8_t *describe_piece(struct builtin_agent *agent,
-                                     const struct builtin_request *request)
+static void reply_piece(struct builtin_agent *agent, struct builtin_request *request)
 {
     builtin_add_line(agent, "disk bytes %llu of %llu", (unsigned long long)request->count,
                      (unsigned long long)store_bytes(agent));
-    return request->data + request->position;
-}
-
-static void reply_binary(struct builtin_agent *agent, struct builtin_request *request)
-{
-    builtin_reply_data(agent, request, describe_piece(agent, request), request->count);
-}
-
-static void reply_base64(struct builtin_agent *agent, struct builtin_request *request)
-{
-    builtin_add_base64(agent, describe_piece(agent, request), request->count);
-    builtin_reply_ok(agent, request);
+    builtin_reply_data(agent, request, request->data, request->count);
 }
 
 void builtin_serve_disk(struct builtin_agent *agent, struct builtin_request *request)
 {
     const struct disk_extent *data = &agent->platform->layout.data;
     const char *rest = request->arguments;
-    uint64_t from, bytes = AGENT_DISK_PIECE_BYTES;
+    uint64_t from, bytes;
     if (!builtin_take_number(&rest, INT64_MAX, &from) ||
-        (*rest != '\0' && (!builtin_parse_number(rest, OWNER_DATA_BYTES_MAX, &bytes) ||
-                           (from | bytes) % MACHINE_BLOCK_BYTES != 0))) {
+        !builtin_parse_number(rest, OWNER_DATA_BYTES_MAX, &bytes) ||
+        (from | bytes) % MACHINE_BLOCK_BYTES != 0) {
         builtin_reply_error(agent, request, STATUS_INVALID,
-                            "give an offset, or an offset and a length of at most %d that are "
-                            "multiples of %d",
+                            "give an offset and a length of at most %d that are multiples of %d",
                             OWNER_DATA_BYTES_MAX, MACHINE_BLOCK_BYTES);
         return;
     }
@@ -46,17 +32,15 @@ void builtin_serve_disk(struct builtin_agent *agent, struct builtin_request *req
         builtin_reply_error(agent, request, STATUS_IO_ERROR, "the node has no usable disk");
         return;
     }
-    builtin_step *reply = *rest != '\0' ? reply_binary : reply_base64;
     const uint64_t left = from < store_bytes(agent) ? store_bytes(agent) - from : 0;
-    request->position = from % MACHINE_BLOCK_BYTES;
     request->count = bytes < left ? bytes : left;
     if (request->count == 0) {
-        reply(agent, request);
+        reply_piece(agent, request);
         return;
     }
-    const size_t blocks = (request->position + request->count - 1) / MACHINE_BLOCK_BYTES + 1;
-    builtin_read(agent, data->offset + from - request->position, request->data,
-                 blocks * MACHINE_BLOCK_BYTES, reply);
+    const size_t blocks = (request->count - 1) / MACHINE_BLOCK_BYTES + 1;
+    builtin_read(agent, data->offset + from, request->data, blocks * MACHINE_BLOCK_BYTES,
+                 reply_piece);
 }
 
 /* Without a host there is no page cache to drop. */

@@ -219,17 +219,13 @@ static void begin_upload(struct builtin_agent *agent, struct builtin_request *re
 
 void builtin_bundle_chunk(struct builtin_agent *agent, struct builtin_request *request)
 {
-    const char *text = request->arguments;
     uint64_t from;
     if (!builtin_require_down(agent, request) || !builtin_require_state(agent, request) ||
         !builtin_require_disk(agent, request) || !require_untaken(agent, request)) {
         return;
     }
     request->on_error = fail_staging;
-    if (!builtin_take_number(&text, INT64_MAX, &from) ||
-        (text[0] != 0 &&
-         sodium_base642bin(request->data, BUILTIN_DATA_BYTES_MAX, text, strlen(text), NULL,
-                           &request->data_bytes, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
+    if (!builtin_parse_number(request->arguments, INT64_MAX, &from)) {
         builtin_reply_error(agent, request, STATUS_INVALID, "a chunk needs an offset and data");
     } else if (from == 0) {
         begin_upload(agent, request);

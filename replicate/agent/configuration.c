@@ -100,13 +100,6 @@ static struct agent_settings settings_of(const struct builtin_agent *agent)
 void builtin_serve_settings(struct builtin_agent *agent, struct builtin_request *request)
 {
     const struct agent_settings settings = settings_of(agent);
-    builtin_add_base64(agent, &settings, AGENT_SETTINGS_SHORT_BYTES);
-    builtin_reply_ok(agent, request);
-}
-
-void builtin_serve_all_settings(struct builtin_agent *agent, struct builtin_request *request)
-{
-    const struct agent_settings settings = settings_of(agent);
     builtin_add_base64(agent, &settings, sizeof settings);
     builtin_reply_ok(agent, request);
 }

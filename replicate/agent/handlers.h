@@ -22,14 +22,12 @@ builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,
 
 /* configuration.c */
 builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has_keys,
-    builtin_serve_set_time_server, builtin_serve_settings, builtin_serve_all_settings,
-    builtin_serve_configure;
+    builtin_serve_set_time_server, builtin_serve_settings, builtin_serve_configure;
 
 /* operation.c */
 builtin_step builtin_serve_operation, builtin_serve_operation_set, builtin_serve_operation_renew;
 
 /* sizes.c */
-builtin_step builtin_serve_resize, builtin_serve_set_sizes, builtin_serve_check_sizes,
-    builtin_serve_has_sizes;
+builtin_step builtin_serve_set_sizes, builtin_serve_check_sizes, builtin_serve_has_sizes;
 
 #endif

@@ -28,7 +28,7 @@ enum {
     KERNEL_SECTION_COUNT_OFFSET = 60,
 };
 
-/* Begins a line of `agent status`. A kernel file without this text cannot run from a slot. */
+/* Begins a line of `agent status`. */
 #define KERNEL_STATUS_PREFIX "kernel hash "
 
 enum kernel_slot_state {

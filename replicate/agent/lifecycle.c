@@ -78,7 +78,7 @@ void builtin_serve_status(struct builtin_agent *agent, struct builtin_request *r
         [BUILTIN_NODE_RUNNING] = "running",
         [BUILTIN_NODE_FAILED] = "failed",
     };
-    builtin_add_line(agent, "agent release " RELEASE_TEXT);
+    builtin_add_line(agent, AGENT_RELEASE_PREFIX RELEASE_TEXT);
     builtin_add_line(agent, "machine kind %s",
                      disk_layout_is_installed(&agent->platform->layout) ? "installed" : "medium");
     builtin_slots_add_status(agent);

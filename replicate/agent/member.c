@@ -178,19 +178,11 @@ static const struct setting {
 
 enum { SHARED_COUNT = sizeof shared / sizeof shared[0] };
 
-/* A record in the short form has no opinion on the later ones. */
-static bool has_setting(const struct agent_settings *settings, const struct setting *setting)
-{
-    return setting->offset < AGENT_SETTINGS_SHORT_BYTES || settings->heartbeat_ms != 0;
-}
-
 void member_copy_shared(struct agent_settings *to, const struct agent_settings *from)
 {
     for (const struct setting *setting = shared; setting < shared + SHARED_COUNT; setting++) {
-        if (has_setting(to, setting) && has_setting(from, setting)) {
-            memcpy((uint8_t *)to + setting->offset, (const uint8_t *)from + setting->offset,
-                   setting->bytes);
-        }
+        memcpy((uint8_t *)to + setting->offset, (const uint8_t *)from + setting->offset,
+               setting->bytes);
     }
 }
 
@@ -210,8 +202,7 @@ static bool differ(const struct agent_settings *one, const struct agent_settings
                    bool only_restarts)
 {
     for (const struct setting *setting = shared; setting < shared + SHARED_COUNT; setting++) {
-        if ((setting->needs_restart || !only_restarts) && has_setting(one, setting) &&
-            has_setting(other, setting) &&
+        if ((setting->needs_restart || !only_restarts) &&
             memcmp((const uint8_t *)one + setting->offset, (const uint8_t *)other + setting->offset,
                    setting->bytes) != 0) {
             return true;
@@ -286,21 +277,6 @@ static void add_seed(struct agent_seeds *seeds, const uint8_t seed[KEY_BYTES])
     memcpy(seeds->of[0], seed, KEY_BYTES);
 }
 
-/* In the short form, the later settings stay as they are `now`. */
-static bool decode_change(const char *base64, const struct agent_settings *now,
-                          struct agent_change *change)
-{
-    uint8_t halves[2][AGENT_SETTINGS_SHORT_BYTES];
-    const bool is_short = decode(base64, halves, sizeof halves);
-    if (is_short) {
-        change->read = change->wanted = *now;
-        memcpy(&change->read, halves[0], sizeof halves[0]);
-        memcpy(&change->wanted, halves[1], sizeof halves[1]);
-    }
-    sodium_memzero(halves, sizeof halves);
-    return is_short || decode(base64, change, sizeof *change);
-}
-
 enum status member_configure(const char *base64, const struct agent_settings *now,
                              struct boot_owner_module *module, struct agent_seeds *seeds,
                              struct member_machine *machine, const char **why)
@@ -309,7 +285,7 @@ enum status member_configure(const char *base64, const struct agent_settings *no
     const struct agent_settings *wanted = &change.wanted;
     enum status status = STATUS_INVALID;
     *why = "the argument is not a change of settings";
-    if (decode_change(base64, now, &change)) {
+    if (decode(base64, &change, sizeof change)) {
         status = check_change(&change, now, why);
     }
     if (status == STATUS_OK) {

@@ -165,23 +165,6 @@ void builtin_serve_set_sizes(struct builtin_agent *agent, struct builtin_request
     }
 }
 
-void builtin_serve_resize(struct builtin_agent *agent, struct builtin_request *request)
-{
-    struct sizes sizes = sizes_of(&agent->settings.module);
-    uint64_t mib = 0;
-    const bool is_number =
-        builtin_parse_number(request->arguments, mib_of(ABI_WORLD_BYTES_MAX_UNPAGED), &mib);
-    const unsigned disk_mib = mib_of(disk_bytes_min_unpaged(mib << 20) - 1) + 1;
-    sizes.world_mib = (unsigned)mib;
-    sizes.disk_mib = disk_mib > sizes.disk_mib ? disk_mib : sizes.disk_mib;
-    if (is_number && sizes.program_mib == 0 && may_follow(&agent->settings.module, &sizes)) {
-        set_sizes(agent, request, &sizes);
-    } else {
-        builtin_reply_error(agent, request, STATUS_INVALID,
-                            "no world has that size, or this one has more");
-    }
-}
-
 void builtin_serve_check_sizes(struct builtin_agent *agent, struct builtin_request *request)
 {
     const unsigned memory_mib = mib_of(agent->platform->memory_bytes);

@@ -220,11 +220,11 @@ static struct agent_settings settings_of(const struct agent *agent)
     return settings;
 }
 
-static const char *serve_settings(const struct agent *agent, size_t bytes)
+static const char *serve_settings(const struct agent *agent)
 {
     const struct agent_settings settings = settings_of(agent);
     char text[2 * sizeof settings];
-    sodium_bin2base64(text, sizeof text, (const uint8_t *)&settings, bytes, BASE64);
+    sodium_bin2base64(text, sizeof text, (const uint8_t *)&settings, sizeof settings, BASE64);
     (void)snprintf(reply, sizeof reply, "data %s\nok\n", text);
     return reply;
 }
@@ -331,10 +331,8 @@ bool agent_member_serve(struct agent *agent, const struct owner_request *request
         text = serve_offer(agent, request, false);
     } else if (strcmp(line, "agent roster propose") == 0) {
         text = serve_offer(agent, request, true);
-    } else if (strcmp(line, "agent settings") == 0 || strcmp(line, "agent settings all") == 0) {
-        const size_t bytes = strstr(line, " all") != NULL ? sizeof(struct agent_settings)
-                                                          : AGENT_SETTINGS_SHORT_BYTES;
-        text = agent_member_update(agent) == 0 ? serve_settings(agent, bytes) : fail_files();
+    } else if (strcmp(line, "agent settings all") == 0) {
+        text = agent_member_update(agent) == 0 ? serve_settings(agent) : fail_files();
     } else if (strncmp(line, configure, strlen(configure)) == 0) {
         text = agent_member_update(agent) == 0 ? serve_configure(agent, line + strlen(configure))
                                                : fail_files();

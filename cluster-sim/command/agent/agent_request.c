@@ -77,10 +77,9 @@ static void answer_disk_data(struct agent *agent, const struct owner_request *re
     owner_server_answer_data(agent->listener.server, request->ticket, text, data, (size_t)got);
 }
 
-/* Bytes of the log or the disk from `from` on. */
+/* Bytes of a log from `from` on. */
 static void answer_piece(struct agent *agent, uint64_t ticket, const char *file, const char *from)
 {
-    const bool disk = strcmp(file, "disk.img") == 0;
     static uint8_t piece[AGENT_LOG_PIECE_BYTES];
     static char text[ANSWER_BYTES];
     struct stat about;
@@ -89,16 +88,13 @@ static void answer_piece(struct agent *agent, uint64_t ticket, const char *file,
         answer(agent, ticket, "error INVALID a place in a file is a whole number\n");
         return;
     }
-    const ssize_t got = read_file(
-        agent, file, piece, disk ? AGENT_DISK_PIECE_BYTES : AGENT_LOG_PIECE_BYTES, at, &about);
+    const ssize_t got = read_file(agent, file, piece, sizeof piece, at, &about);
     if (got < 0) {
         (void)snprintf(text, sizeof text, "error IO_ERROR %s\n", strerror(errno));
     } else {
         uint64_t next = at + (uint64_t)got;
-        int length = disk ? snprintf(text, sizeof text, "disk bytes %zd of %llu\n", got,
-                                     (unsigned long long)about.st_size)
-                          : snprintf(text, sizeof text, "log next %llu end %d\n",
-                                     (unsigned long long)next, next >= (uint64_t)about.st_size);
+        int length = snprintf(text, sizeof text, "log next %llu end %d\n", (unsigned long long)next,
+                              next >= (uint64_t)about.st_size);
         if (got > 0) {
             length += snprintf(text + length, sizeof text - (size_t)length, "data ");
             sodium_bin2base64(text + length, sizeof text - (size_t)length - 8, piece, (size_t)got,
@@ -144,7 +140,8 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        found.lacks_seccomp);
     }
     (void)snprintf(text, sizeof text,
-                   AGENT_RELEASE_PREFIX RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
+                   AGENT_RELEASE_PREFIX RELEASE_TEXT
+                   "\nspace size %llu free %llu sparse %llu\n"
                    "%s%s%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
                    (unsigned long long)space.sparse_bytes, backup, gaps,
@@ -207,18 +204,6 @@ static const char *take_sizes(struct agent *agent, const struct cluster *sizes)
     return grow_node_files(sizes, agent->node) == 0
                ? "ok\n"
                : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
-}
-
-static const char *resize(struct agent *agent, const char *text)
-{
-    static struct cluster larger;
-    uint64_t mib;
-    larger = agent->cluster;
-    if (larger.program_mib != 0 || !parse_number(text, larger.world_memory_mib, UINT32_MAX, &mib) ||
-        sizes_fit_world(&larger, (unsigned)mib) != OUTCOME_OK) {
-        return "error INVALID no world has that size, or this one has more\n";
-    }
-    return take_sizes(agent, &larger);
 }
 
 static const char *answer_sizes(struct agent *agent, const char *text, bool sets)
@@ -376,8 +361,6 @@ static bool asked(void *context, const struct owner_request *request)
         agent_answer_end(agent, ticket, SIGKILL, "killed by `eidolon node kill`");
     } else if (strcmp(what, "lose-disk") == 0 || strcmp(what, "lose-disk keep") == 0) {
         answer_lose_disk(agent, ticket, strchr(what, ' ') != NULL);
-    } else if (strncmp(what, "resize ", 7) == 0) {
-        answer(agent, ticket, resize(agent, what + 7));
     } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {
         answer(agent, ticket, answer_sizes(agent, what + 10, what[0] == 's'));
     } else if (strncmp(what, "set-vlan ", 9) == 0 || strncmp(what, "check-vlan ", 11) == 0) {
@@ -397,10 +380,8 @@ static bool asked(void *context, const struct owner_request *request)
         answer_piece(agent, ticket, "node.log.1", what + 10);
     } else if (strncmp(what, "log ", 4) == 0) {
         answer_piece(agent, ticket, "node.log", what + 4);
-    } else if (strncmp(what, "disk ", 5) == 0 && strchr(what + 5, ' ') != NULL) {
-        answer_disk_data(agent, request, what + 5);
     } else if (strncmp(what, "disk ", 5) == 0) {
-        answer_piece(agent, ticket, "disk.img", what + 5);
+        answer_disk_data(agent, request, what + 5);
     } else if (strncmp(what, "uncache ", 8) == 0) {
         answer(agent, ticket, uncache(agent, what + 8));
     } else if (strncmp(what, "kernel ", 7) == 0) {

@@ -14,28 +14,18 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/nodes/qemu.h"
 
-/* Write the chunk `FROM BASE64`, or `FROM` with data, to `path`. Offset 0 truncates the file. */
+/* Write the request's data to `path`, at the offset in `text`. Offset 0 truncates the file. */
 static const char *take_piece(const char *path, size_t bytes_max, const char *text,
                               const struct owner_request *request)
 {
-    static uint8_t decoded[OWNER_LINE_BYTES_MAX];
-    char number[24] = "";
-    const char *rest = strchrnul(text, ' ');
-    const bool binary = request->data_bytes > 0;
-    const uint8_t *piece = binary ? request->data : decoded;
-    size_t bytes = request->data_bytes;
+    const size_t bytes = request->data_bytes;
     uint64_t from;
-    if (binary != (*rest == 0) || (size_t)(rest - text) >= sizeof number) {
-        return "error INVALID a piece has the form FROM BASE64, or FROM with binary data\n";
-    }
-    text_copy(number, (size_t)(rest - text) + 1, text);
-    if (!parse_number(number, 0, bytes_max, &from) ||
-        (!binary && sodium_base642bin(decoded, sizeof decoded, rest + 1, strlen(rest + 1), NULL,
-                                      &bytes, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
-        return "error INVALID no place in such a file, or no base64\n";
+    if (bytes == 0 || !parse_number(text, 0, bytes_max, &from)) {
+        return "error INVALID a chunk needs an offset and data\n";
     }
     int descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | (from == 0 ? O_TRUNC : 0), 0600);
-    bool good = descriptor >= 0 && pwrite(descriptor, piece, bytes, (off_t)from) == (ssize_t)bytes;
+    bool good =
+        descriptor >= 0 && pwrite(descriptor, request->data, bytes, (off_t)from) == (ssize_t)bytes;
     if (descriptor >= 0) {
         close(descriptor);
     }

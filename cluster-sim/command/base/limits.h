@@ -36,7 +36,6 @@ enum {
     COMMAND_NODE_MEMORY_MIB_MAX = 16384,
     /* A world's frames are one piece of a node's memory (include/q35.h); of the lower one the kernel takes its image, its heap and page tables. */
     COMMAND_NODE_MEMORY_MIB_LOWER_TAKEN = 64,
-    COMMAND_DISK_MIB_MAX_UNPAGED = 65536,
     COMMAND_DISK_MIB_MAX = DISK_BYTES_MAX >> 20,
 
     /* A cluster whose nodes stand on machines of their own. */

@@ -42,7 +42,8 @@ static const struct command_option package_option = {
 static const struct command_option cpu_option = {
     "--cpu", "LEVEL", .help = "x86-64-v2, or x86-64-v3 with AVX2", .fallback = "x86-64-v2"};
 static const struct command_option protection_keys_option = {
-    "--protection-keys", .help = "not needed: processes are always isolated"};
+    "--protection-keys", .refused = "it was removed, as processes are always isolated; leave it "
+                                    "out, and see \"Removals\" in CHANGELOG.md"};
 const struct command_option accel_option = {
     "--accel", "tcg|kvm|auto",
     .help = "tcg emulates the nodes, kvm requires KVM, auto uses KVM where it works",
@@ -92,14 +93,7 @@ enum outcome create_take_place(const struct arguments *arguments, struct create_
     if (accel != NULL && !accel_parse(accel, &options->accel)) {
         return outcome_fail(OUTCOME_USAGE, "--accel takes tcg, kvm or auto, not `%s`", accel);
     }
-    TRY(hosts_parse(&texts, &options->hosts));
-    const char *kernel = getenv("EIDOLON_KERNEL");
-    if (options->hosts.vlan.id != 0 && kernel != NULL && kernel_lacks_vlan(kernel)) {
-        return outcome_fail(
-            OUTCOME_USAGE,
-            "the kernel that EIDOLON_KERNEL names is too old for --vlan; unset that variable");
-    }
-    return OUTCOME_OK;
+    return hosts_parse(&texts, &options->hosts);
 }
 
 enum outcome create_explain_place(enum outcome outcome, const struct create_options *place)
@@ -130,33 +124,24 @@ static enum outcome check_hosts(const struct arguments *arguments, struct create
     return OUTCOME_OK;
 }
 
-/* Such a kernel bears the only world that it has. */
-static bool names_older_kernel(void)
-{
-    const char *named = getenv("EIDOLON_KERNEL");
-    return named != NULL && named[0] != 0 && !kernel_runs_linux(named);
-}
-
-static enum outcome take_cpu_level(const char *level, struct create_options *options)
+/* Another system's kernel, as in the benchmarks, has no use for a root file system. */
+static enum outcome choose_system(const struct arguments *arguments, struct create_options *options)
 {
     const char *kernel = getenv("EIDOLON_KERNEL");
-    TRY(accel_parse_cpu_level(level, &options->cpu_level));
-    if (options->cpu_level == BOOT_CPU_V3 && kernel != NULL && kernel[0] != 0 &&
-        !kernel_has_text(kernel, level)) {
-        return outcome_fail(OUTCOME_USAGE, "the kernel that EIDOLON_KERNEL names is too old for "
-                                           "--cpu x86-64-v3; unset that variable");
+    const bool is_named = kernel != NULL && kernel[0] != 0;
+    TRY(is_named ? kernel_check_named(kernel) : OUTCOME_OK);
+    options->system = arguments_option(arguments, &system_option);
+    if (options->system != NULL) {
+        return OUTCOME_OK;
     }
-    return OUTCOME_OK;
-}
-
-static enum outcome take_cores(const struct arguments *arguments, struct create_options *options)
-{
-    const char *kernel = getenv("EIDOLON_KERNEL");
-    TRY(cores_parse(arguments, &cores_option, &options->cores));
-    if (options->cores > 1 && kernel != NULL && kernel_lacks_cores(kernel)) {
-        return outcome_fail(
-            OUTCOME_USAGE,
-            "the kernel that EIDOLON_KERNEL names is too old for --cores; unset that variable");
+    if (!is_named || !kernel_is_foreign(kernel)) {
+        options->profile = profile_of_option(options->system);
+        options->system = "small";
+    } else if (arguments->variable_count > 0 || arguments->package_count > 0 ||
+               arguments_has(arguments, &create_size_option)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "--size, --env and --package need a kernel of Eidolon, and "
+                            "EIDOLON_KERNEL names none; unset that variable");
     }
     return OUTCOME_OK;
 }
@@ -175,30 +160,13 @@ static enum outcome create_command(const struct arguments *arguments)
         .timers_fixed = arguments_has(arguments, &heartbeat_option) ||
                         arguments_has(arguments, &election_timeout_option),
     };
-    options.system = arguments_option(arguments, &system_option);
-    options.protection_keys = arguments_has(arguments, &protection_keys_option);
-    if (options.system == NULL && !names_older_kernel()) {
-        options.profile = profile_of_option(options.system);
-        options.system = "small";
-    }
-    if (options.system == NULL && (options.protection_keys != 0 || arguments->variable_count > 0 ||
-                                   arguments->package_count > 0)) {
-        return outcome_fail(OUTCOME_USAGE,
-                            "--protection-keys, --env and --package are for Linux programs, and "
-                            "the kernel that EIDOLON_KERNEL names runs none");
-    }
-    if (arguments_has(arguments, &create_size_option) &&
-        (options.system == NULL || !kernel_named_pages())) {
-        return outcome_fail(
-            OUTCOME_USAGE,
-            "the kernel that EIDOLON_KERNEL names is too old for --size; unset that variable");
-    }
+    TRY(choose_system(arguments, &options));
     const char *ntp = arguments_option(arguments, &ntp_option);
     if (ntp != NULL) {
         TRY(time_server_parse(ntp, &options.time_server));
     }
-    TRY(take_cpu_level(arguments_option(arguments, &cpu_option), &options));
-    TRY(take_cores(arguments, &options));
+    TRY(accel_parse_cpu_level(arguments_option(arguments, &cpu_option), &options.cpu_level));
+    TRY(cores_parse(arguments, &cores_option, &options.cores));
     TRY(create_take_place(arguments, &options));
     TRY(check_hosts(arguments, &options));
     if (options.system != NULL) {

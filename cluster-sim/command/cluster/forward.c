@@ -81,18 +81,6 @@ static enum status request(const char *prefix, const struct forward_rule *rule)
                               forward_rule_format(rule, line));
 }
 
-static enum outcome report(const struct cluster *cluster, const char *what, enum status status)
-{
-    if (status != STATUS_NOT_FOUND) {
-        return background_report(cluster, &call, what, status);
-    }
-    return outcome_fail(OUTCOME_FAILED,
-                        "%s failed: the background process of %s is of an older release, which "
-                        "can neither forward UDP nor close a forward; `%s stop %s` and `start` "
-                        "replace it",
-                        what, cluster->shown, command_name(), cluster->shown);
-}
-
 /* --- Adding --- */
 
 static enum outcome check_unused(const struct cluster *cluster, const struct forward_rules *rules,
@@ -127,29 +115,19 @@ static const struct forward_rule *find_elsewhere(const struct forward_rules *rul
 /* Sets its local port. */
 static enum outcome open_rule(const struct cluster *cluster, struct forward_rule *rule)
 {
-    struct forwards forwards;
-    TRY(report(cluster, "forward", request("", rule)));
+    TRY(background_report(cluster, &call, "forward", request("", rule)));
     (void)sscanf(call.text, "port %5hu", &rule->host_port);
-    if (rule->listen[0] == 0) {
-        return OUTCOME_OK;
-    }
-    TRY(read_forwards(cluster, &forwards));
-    return find_elsewhere(&forwards.open, rule) == NULL
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED,
-                              "port %u is open only on 127.0.0.1: the background process of %s is "
-                              "of an older release; `%s stop %s` and `start` replace it",
-                              rule->host_port, cluster->shown, command_name(), cluster->shown);
+    return OUTCOME_OK;
 }
 
 /* After a failure, it is back on its old address. */
 static enum outcome move_rule(const struct cluster *cluster, const struct forward_rule *old,
                               struct forward_rule *rule)
 {
-    TRY(report(cluster, "forward", request("close ", old)));
+    TRY(background_report(cluster, &call, "forward", request("close ", old)));
     const enum outcome outcome = open_rule(cluster, rule);
     if (outcome != OUTCOME_OK) {
-        TRY(report(cluster, "reopening the forward", request("", old)));
+        TRY(background_report(cluster, &call, "reopening the forward", request("", old)));
     }
     return outcome;
 }
@@ -325,7 +303,7 @@ static enum outcome remove_matching(const struct cluster *cluster, struct forwar
                             shown(pattern), command_name(), cluster->shown);
     }
     if (is_open) {
-        outcome = report(cluster, "forward remove", request("close ", pattern));
+        outcome = background_report(cluster, &call, "forward remove", request("close ", pattern));
     } else if (!forwards.is_running) {
         outcome = check_file(cluster, "network", forward_rules_replace("network", pattern, NULL));
     }

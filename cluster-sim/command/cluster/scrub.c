@@ -42,8 +42,7 @@ static const char *uncache(const struct cluster *cluster, unsigned number)
             }
         } else if (node_request(&call, number, COMMAND_MANAGEMENT_DEADLINE_MS, "agent uncache %llu",
                                 (unsigned long long)from) != STATUS_OK) {
-            return call.status == STATUS_INVALID ? "its host needs the package of release 0.9"
-                                                 : call.sentence;
+            return call.sentence;
         }
     }
     return NULL;
@@ -63,7 +62,7 @@ static struct pass begin_pass(const struct cluster *cluster, unsigned number,
         .state = PASS_FAILED, .before = node->store, .boot = node->boot, .advanced_ms = clock_ms()};
     if (!node->store.has_store) {
         fprintf(lines, "node %u: not scrubbed: %s\n", number,
-                node->reason[0] != 0 ? node->reason : "that needs release 0.7; upgrade it first");
+                node->reason[0] != 0 ? node->reason : "it has not opened its disk");
     } else if (node_request(&call, number, COMMAND_MANAGEMENT_DEADLINE_MS, "scrub") != STATUS_OK) {
         fprintf(lines, "node %u: not scrubbed: %s\n", number, call.sentence);
     } else {

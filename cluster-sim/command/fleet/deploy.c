@@ -99,7 +99,7 @@ static enum outcome refresh(struct cluster *cluster, const struct arguments *arg
     }
     const node_set unknown = cluster->members & ~*known;
     if (*known != 0) {
-        /* A `host` line may have been edited. An older process, which cannot reload, is left. */
+        /* A `host` line may have been edited. If this fails, the refresh reports it. */
         static struct background_call call;
         const enum status reloaded =
             background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "reload");

@@ -9,8 +9,10 @@
 #include "cluster-sim/command/cluster/start_progress.h"
 #include "cluster-sim/command/fleet/ready.h"
 #include "cluster-sim/command/network/node_request.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/move.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -24,7 +26,7 @@ static struct cluster_status status;
 /* --- The lease --- */
 
 /* In ascending order, so that one of two rivals gets all. Returns the nodes whose agents have
- * granted it or have no leases. */
+ * granted it. */
 static node_set request_lease(const struct cluster *cluster, const char *verb, unsigned node)
 {
     static struct background_call call;
@@ -35,7 +37,7 @@ static node_set request_lease(const struct cluster *cluster, const char *verb, u
         if (result == STATUS_BUSY) {
             return 0;
         }
-        granted |= result == STATUS_OK || result == STATUS_INVALID ? node_set_of(asked) : 0;
+        granted |= result == STATUS_OK ? node_set_of(asked) : 0;
     }
     return granted;
 }
@@ -105,6 +107,7 @@ enum outcome drain_node_check(struct cluster *cluster, unsigned node)
 {
     const node_set leased = request_lease(cluster, "lease", node);
     status_collect(cluster, &status);
+    TRY(release_check_command(cluster, "host drain"));
     if (is_stopped(node)) {
         return OUTCOME_OK;
     }
@@ -146,21 +149,6 @@ static enum outcome undo_unless_led(struct cluster *cluster, unsigned node)
                         cluster->shown, node, command_name(), cluster->shown);
 }
 
-/* An agent before release 0.16 cannot tell a drain from another stop, so DIR remembers it. */
-static enum outcome stop_node(struct cluster *cluster, unsigned node)
-{
-    static struct background_call call;
-    char path[NODE_PATH_BYTES];
-    const enum status result = node_request(&call, node, COMMAND_AGENT_END_MS, "agent drain");
-    if (result != STATUS_INVALID) {
-        return result == STATUS_OK ? OUTCOME_OK
-                                   : outcome_fail(OUTCOME_FAILED, "stop of node %u failed: %s",
-                                                  node, call.sentence);
-    }
-    const int error = file_write(node_path(path, node, DRAINED_FILE), "", 0);
-    return error == 0 ? lifecycle_node_stop(cluster, node) : files_fail_write(cluster, path, error);
-}
-
 enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
 {
     TRY(drain_node_check(cluster, node));
@@ -173,7 +161,7 @@ enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
         progress("%s: moving the world", cluster->shown);
         TRY(move_world_away(cluster, find_successor(cluster, node)));
     }
-    TRY(stop_node(cluster, node));
+    TRY(agents_send_to_node(cluster, node, "drain"));
     TRY(undo_unless_led(cluster, node));
     printf("%s: node %u is stopped\n", cluster->shown, node);
     return OUTCOME_OK;
@@ -183,13 +171,11 @@ enum outcome drain_node_stop(struct cluster *cluster, unsigned node)
 
 enum outcome drain_node_resume(struct cluster *cluster, unsigned node)
 {
-    char path[NODE_PATH_BYTES];
     status_collect(cluster, &status);
     if (status.state == CLUSTER_STOPPED) {
         printf("%s: the cluster is stopped; to start it: %s start %s\n", cluster->shown,
                command_name(), cluster->shown);
-    } else if (rolling_is_drained(&status, node) ||
-               access(node_path(path, node, DRAINED_FILE), F_OK) == 0) {
+    } else if (rolling_is_drained(&status, node)) {
         return lifecycle_node_start(cluster, node) == OUTCOME_OK
                    ? OUTCOME_OK
                    : outcome_fail(OUTCOME_FAILED, "node %u of %s stays drained; try again", node,

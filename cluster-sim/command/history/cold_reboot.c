@@ -89,18 +89,11 @@ static enum outcome check_nodes(const struct cluster *cluster)
     }
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
-        unsigned major = 0, minor = 0;
         if (!is_linked_voter(node) || !about->answered || about->need == NEED_PROCESSOR) {
             return outcome_fail(OUTCOME_FAILED,
                                 WHAT " refused: it needs all nodes, and node %u is not ready: %s; "
                                      "what to do: %s status %s",
                                 node, about->reason, command_name(), cluster->shown);
-        }
-        if (sscanf(about->release, "%9u.%9u", &major, &minor) != 2 || (major == 0 && minor < 10)) {
-            return outcome_fail(OUTCOME_FAILED,
-                                WHAT
-                                " needs release 0.10, and node %u runs %s; first: %s upgrade %s",
-                                node, about->release, command_name(), cluster->shown);
         }
     }
     return OUTCOME_OK;

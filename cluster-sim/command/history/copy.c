@@ -17,7 +17,6 @@
 #include "cluster-sim/command/history/copy_disk.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
-#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/world_take.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
@@ -56,7 +55,7 @@ enum outcome copy_turn_to(const struct cluster *cluster)
 static void add_memory(struct cluster *cluster, unsigned extra_mib)
 {
     const unsigned disk_mib = cluster->disk_mib + DISK_PER_MEMORY * extra_mib;
-    if (kernel_named_pages() && cluster->world_memory_mib <= COMMAND_SIZE_MIB_MAX - extra_mib &&
+    if (cluster->world_memory_mib <= COMMAND_SIZE_MIB_MAX - extra_mib &&
         grow_keeps_disk((uint64_t)cluster->disk_mib << 20, (uint64_t)disk_mib << 20)) {
         cluster->disk_mib = disk_mib;
         cluster->world_memory_mib += extra_mib;
@@ -179,7 +178,7 @@ static enum status make_cluster(void *context, struct world_source *source, bool
     copy_inherit_options(&options, making->from, boot);
     options.heritage = &heritage;
     options.cores = making->copy != NULL ? 1 : options.cores; /* a temporary copy is only read */
-    if (making->copy != NULL && options.memory_mib > COPY_MEMORY_MIB && kernel_named_pages()) {
+    if (making->copy != NULL && options.memory_mib > COPY_MEMORY_MIB) {
         options.memory_mib = COPY_MEMORY_MIB;
     }
     if (options.hosts.count == 0 && making->copy == NULL) {

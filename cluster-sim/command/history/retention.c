@@ -75,12 +75,6 @@ static enum outcome change(const struct cluster *cluster, struct retention wante
     (void)snprintf(line, sizeof line, "moments retention %u %u", (unsigned)wanted.every_minutes,
                    (unsigned)wanted.keep_minutes);
     const enum status result = nodes_change(cluster, line, &call);
-    if (result == STATUS_INVALID) {
-        return outcome_fail(OUTCOME_FAILED,
-                            WHAT " failed: the nodes' release has a fixed retention; upgrade them "
-                                 "first: %s upgrade %s",
-                            command_name(), cluster->shown);
-    }
     past.retention = wanted;
     return result == STATUS_OK ? OUTCOME_OK : nodes_fail(cluster, WHAT, result, &call);
 }

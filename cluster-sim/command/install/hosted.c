@@ -15,13 +15,8 @@
 static const char script[] =
     HOST_SHELL_BEGIN "command -v qemu-system-x86_64 >/dev/null || exit 92; "
                      "file=$(mktemp) && cat >\"$file\" || exit 94; "
-                     "name=; \"$eidolon\" help node install | grep -q -e --name && name=--name=%s; "
-                     "$as \"$eidolon\" node install \"$file\" --bridge %s%s $name; "
+                     "$as \"$eidolon\" node install \"$file\" --name=%s --bridge %s%s; "
                      "status=$?; rm -f \"$file\"; exit $status" HOST_SHELL_END;
-
-/* Hosts up to release 0.8 do not know the option, and do not need it. */
-static const char force_word[] =
-    " $(\"$eidolon\" help node install | grep -o -e --force | head -1)";
 
 /* What to do about how the host ended. */
 static enum outcome explain(const struct cluster *cluster, unsigned node, int end,
@@ -62,7 +57,7 @@ static enum outcome explain(const struct cluster *cluster, unsigned node, int en
 enum outcome hosted_install(const struct cluster *cluster, unsigned node, const char *bridge,
                             bool force)
 {
-    char command[sizeof script + IFNAMSIZ + sizeof force_word + INSTALL_NAME_BYTES],
+    char command[sizeof script + IFNAMSIZ + sizeof " --force" + INSTALL_NAME_BYTES],
         kernel[NODE_PATH_BYTES];
     char bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
     const char *host = cluster->hosts.names[node - 1];
@@ -79,7 +74,7 @@ enum outcome hosted_install(const struct cluster *cluster, unsigned node, const 
             *at = '_';
         }
     }
-    (void)snprintf(command, sizeof command, script, name, bridge, force ? force_word : "");
+    (void)snprintf(command, sizeof command, script, name, bridge, force ? " --force" : "");
     progress("%s: node %u", host, node);
     int end = host_shell_run(host, command, bundle_name(cluster, node, bundle));
     if (end == OUTCOME_OK || end == OUTCOME_DEGRADED) {

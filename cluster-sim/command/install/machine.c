@@ -22,6 +22,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/metal_module.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/release.h"
 
 enum {
     HEARD_MS = 2000, /* a peer that heard the node this recently proves that it runs */
@@ -174,7 +175,7 @@ static enum outcome build_image(struct job *job, const struct disk_info *disk)
     char kernel[NODE_PATH_BYTES], bundle[COMMAND_HOST_NAME_BYTES_MAX + 8];
     TRY(inherit_kernel(cluster, &job->status, job->node));
     node_path(kernel, job->node, "kernel.elf");
-    if (!kernel_has_text(kernel, "installer verify ")) {
+    if (access(kernel, R_OK) != 0 || kernel_is_before(kernel, RELEASE_PREVIOUS_TEXT)) {
         return outcome_fail(OUTCOME_FAILED,
                             "the kernel %s/%s is missing, or too old to boot from an installed "
                             "disk; first run: %s upgrade %s",

@@ -96,11 +96,6 @@ enum outcome background_process_reload(const struct cluster *cluster)
 {
     static struct background_call call;
     const enum status status = background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "reload");
-    if (status == STATUS_NOT_FOUND) {
-        progress("restarting the background process, which is of an older release; connections "
-                 "through its ports end");
-        return background_process_restart(cluster);
-    }
     return status == STATUS_OK || status == STATUS_CLOSED
                ? OUTCOME_OK
                : background_report(cluster, &call, "updating the background process", status);

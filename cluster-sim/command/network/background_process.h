@@ -27,8 +27,8 @@ MUST_CHECK bool background_process_end(void);
  * and all cuts are dropped from DIR/network; persistent forwards return from DIR/forwards. */
 void background_process_keep_ports(void);
 
-/* Have a running process read DIR's members, hosts and keys again; its connections stay. One of an
- * older release is restarted. FAILED: reported. */
+/* Have a running process read DIR's members, hosts and keys again; its connections stay.
+ * FAILED: reported. */
 MUST_CHECK enum outcome background_process_reload(const struct cluster *cluster);
 
 #endif

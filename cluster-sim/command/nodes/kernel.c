@@ -31,15 +31,6 @@ static bool content_read(const char *path, struct content *content)
     return errno == 0;
 }
 
-bool kernel_has_text(const char *kernel, const char *text)
-{
-    struct content content = {0};
-    bool has = content_read(kernel, &content) &&
-               memmem(content.data, content.bytes, text, strlen(text)) != NULL;
-    free(content.data);
-    return has;
-}
-
 /* Empty if the file is no ELF file: only a trial shows what that is. False: it cannot be read.
  * Each command asks, so the file is mapped, and most of it is never touched. */
 static bool read_release(const char *kernel, char release[STATUS_WORD_BYTES])
@@ -73,43 +64,16 @@ bool kernel_may_be_release(const char *kernel, const char *release)
     return read_release(kernel, own) && (own[0] == 0 || strcmp(own, release) == 0);
 }
 
+bool kernel_is_foreign(const char *kernel)
+{
+    char own[STATUS_WORD_BYTES];
+    return !read_release(kernel, own) || own[0] == 0;
+}
+
 bool kernel_is_before(const char *kernel, const char *release)
 {
     char own[STATUS_WORD_BYTES];
     return read_release(kernel, own) && own[0] != 0 && strverscmp(own, release) < 0;
-}
-
-/* By what it would answer on its management port. */
-bool kernel_runs_linux(const char *kernel)
-{
-    return kernel_has_text(kernel, "processor lacks ");
-}
-
-bool kernel_lacks_paging(const char *kernel)
-{
-    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "paging cache ");
-}
-
-bool kernel_named_pages(void)
-{
-    const char *named = getenv("EIDOLON_KERNEL");
-    return named == NULL || !kernel_lacks_paging(named);
-}
-
-bool kernel_lacks_finalize(const char *kernel)
-{
-    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "formats finalized ");
-}
-
-bool kernel_named_can_finalize(void)
-{
-    const char *named = getenv("EIDOLON_KERNEL");
-    return named == NULL || !kernel_lacks_finalize(named);
-}
-
-bool kernel_lacks_vlan(const char *kernel)
-{
-    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "vlan setting ");
 }
 
 bool kernel_lacks_offline(const char *kernel)
@@ -117,14 +81,15 @@ bool kernel_lacks_offline(const char *kernel)
     return kernel_is_before(kernel, "0.18");
 }
 
-bool kernel_lacks_roster(const char *kernel)
+enum outcome kernel_check_named(const char *path)
 {
-    return kernel_has_text(kernel, "raft role ") && !kernel_has_text(kernel, "roster generation ");
-}
-
-bool kernel_lacks_cores(const char *kernel)
-{
-    return kernel_lacks_roster(kernel); /* both came with release 0.14 */
+    return !kernel_is_before(path, RELEASE_PREVIOUS_TEXT)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s is no kernel of release " RELEASE_PREVIOUS_TEXT
+                              " or later, and older ones can no longer run; nothing was changed; "
+                              "see \"Removals\" of 0.18.0 in CHANGELOG.md",
+                              path);
 }
 
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES])
@@ -155,8 +120,6 @@ const char *kernel_slot_obstacle(const char *kernel)
         obstacle = "is too large for its slot of 32 MiB";
     } else if (!kernel_slot_accepts(content.data, content.bytes)) {
         obstacle = "is not an ELF file";
-    } else if (!kernel_has_text(kernel, KERNEL_STATUS_PREFIX)) {
-        obstacle = "has no built-in agent, which came with release 0.14";
     }
     free(content.data);
     return obstacle;
@@ -182,34 +145,11 @@ bool kernel_same(const char *one, const char *other)
 
 /* --- What the others run --- */
 
-/* The file is in the node's directory, unless release 0.1 started the node. */
 bool kernel_of_node(unsigned node, char path[PATH_MAX])
 {
-    pid_t pid;
-    char name[NODE_PATH_BYTES];
-    char arguments[8192];
-    size_t bytes = 0;
-    if (!qemu_running(node, &pid)) {
-        return false;
-    }
-    snprintf(name, sizeof name, "/proc/%ld/cmdline", (long)pid);
-    if (file_read(name, arguments, sizeof arguments, &bytes) != 0) {
-        return false;
-    }
-    const char *at = arguments, *end = arguments + bytes;
-    while (at < end && strcmp(at, "-kernel") != 0) {
-        at += strlen(at) + 1;
-    }
-    at += at < end ? strlen(at) + 1 : 0;
-    struct stat kernel, start;
-    if (at >= end || strlen(at) >= PATH_MAX || stat(at, &kernel) != 0 ||
-        stat(node_path(name, node, "qemu.pid"), &start) != 0) {
-        return false;
-    }
-    text_copy(path, PATH_MAX, at);
-    return at[0] != '/' || kernel.st_ctim.tv_sec < start.st_mtim.tv_sec ||
-           (kernel.st_ctim.tv_sec == start.st_mtim.tv_sec &&
-            kernel.st_ctim.tv_nsec < start.st_mtim.tv_nsec);
+    char kept[NODE_PATH_BYTES];
+    text_copy(path, PATH_MAX, node_path(kept, node, "kernel.elf"));
+    return qemu_running(node, NULL) && access(path, R_OK) == 0;
 }
 
 /* What most of the nodes that run, but for `node`, were started with. `*running`: how many run.
@@ -228,7 +168,7 @@ static bool kernel_of_most(const struct cluster *cluster, unsigned node, char pa
             continue;
         }
         (*running)++;
-        if (!kernel_of_node(other, paths[other]) || access(paths[other], R_OK) != 0) {
+        if (!kernel_of_node(other, paths[other])) {
             continue;
         }
         unsigned first = 1;
@@ -258,7 +198,7 @@ enum outcome kernel_choose(const struct cluster *cluster, unsigned node, char pa
     const char *named = getenv("EIDOLON_KERNEL");
     if (named != NULL && named[0] != 0) {
         return cluster_resolve(cluster, named, path)
-                   ? OUTCOME_OK
+                   ? kernel_check_named(path)
                    : outcome_fail(OUTCOME_FAILED, "EIDOLON_KERNEL is too long a path");
     }
     unsigned running;

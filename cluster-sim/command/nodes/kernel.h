@@ -4,8 +4,7 @@
  * starting node takes the first that applies:
  *   1. The kernel that EIDOLON_KERNEL names, for a deliberate node-by-node upgrade.
  *   2. The kernel of most running nodes; in a tie, the one that this node ran last.
- *   3. This command's kernel (own_files.h), as no node is running.
- * A node started by release 0.1 has no copy: the file given to its QEMU counts, if unchanged. */
+ *   3. This command's kernel (own_files.h), as no node is running. */
 #ifndef EIDOLON_COMMAND_KERNEL_H
 #define EIDOLON_COMMAND_KERNEL_H
 
@@ -25,42 +24,23 @@ MUST_CHECK enum outcome kernel_choose(const struct cluster *cluster, unsigned no
 MUST_CHECK enum outcome kernel_for_node(const struct cluster *cluster, unsigned node,
                                         char path[NODE_PATH_BYTES]);
 
-/* Find the kernel file of the running `node`. False: it is down, or the file has changed. */
+/* Find the kernel file of the running `node`. False: it is down, or the file is gone. */
 MUST_CHECK bool kernel_of_node(unsigned node, char path[PATH_MAX]);
-
-/* Is `text` somewhere in that file? False also if it cannot be read. */
-MUST_CHECK bool kernel_has_text(const char *kernel, const char *text);
 
 /* False: that file is not the kernel of a node that reports `release`. */
 MUST_CHECK bool kernel_may_be_release(const char *kernel, const char *release);
 
+/* Is it unreadable, or no ELF file, such as the bzImage of Linux? */
+MUST_CHECK bool kernel_is_foreign(const char *kernel);
+
 /* Is that file the kernel of a release before `release`, or an ELF file that names none? */
 MUST_CHECK bool kernel_is_before(const char *kernel, const char *release);
 
-/* False: it is of an earlier release, or no kernel of ours. */
-MUST_CHECK bool kernel_runs_linux(const char *kernel);
-
-/* Is it a kernel of ours that holds its whole world in memory, as up to release 0.6? */
-MUST_CHECK bool kernel_lacks_paging(const char *kernel);
-/* False: EIDOLON_KERNEL names such a kernel. */
-MUST_CHECK bool kernel_named_pages(void);
-
-/* Is it a kernel of ours that refuses a finalized disk, as up to release 0.11? */
-MUST_CHECK bool kernel_lacks_finalize(const char *kernel);
-/* False: EIDOLON_KERNEL names such a kernel. */
-MUST_CHECK bool kernel_named_can_finalize(void);
-
-/* Is it a kernel of ours that ignores the VLAN, as up to release 0.12? */
-MUST_CHECK bool kernel_lacks_vlan(const char *kernel);
-
-/* Is it a kernel of ours that lets an offline clone on hosts reach the network? */
+/* Would it let an offline clone on hosts reach the network? */
 MUST_CHECK bool kernel_lacks_offline(const char *kernel);
 
-/* Is it a kernel of ours that knows no roster, as before release 0.14? */
-MUST_CHECK bool kernel_lacks_roster(const char *kernel);
-
-/* Is it a kernel of ours that uses only one core? */
-MUST_CHECK bool kernel_lacks_cores(const char *kernel);
+/* Refuse a kernel of the user's that is before the previous release. FAILED: reported. */
+MUST_CHECK enum outcome kernel_check_named(const char *path);
 
 /* The hash by which an installed node names it; `unreadable`, which none reports, on failure. */
 void kernel_hash(const char *kernel, char hash[KERNEL_HASH_TEXT_BYTES]);

@@ -10,16 +10,6 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 
-/* Starting a node by any command ends its drain. Returns `started`. */
-static enum outcome end_drain(node_set nodes, enum outcome started)
-{
-    char path[NODE_PATH_BYTES];
-    FOR_EACH_NODE (node, started == OUTCOME_OK ? nodes : 0) {
-        unlink(node_path(path, node, DRAINED_FILE));
-    }
-    return started;
-}
-
 void lifecycle_end_if_unused(const struct cluster *cluster)
 {
     if (node_ops(cluster)->none_runs(cluster) && !background_process_end()) {
@@ -41,7 +31,7 @@ enum outcome lifecycle_start(const struct cluster *cluster,
         outcome = outcome_fail(OUTCOME_FAILED, "the background process of %s gave an answer that cannot be read", cluster->shown);
     }
     if (outcome == OUTCOME_OK) {
-        outcome = end_drain(cluster->members, node_ops(cluster)->start_all(cluster, interrupted));
+        outcome = node_ops(cluster)->start_all(cluster, interrupted);
     }
     if (outcome != OUTCOME_OK) {
         lifecycle_end_if_unused(cluster);
@@ -95,7 +85,7 @@ enum outcome lifecycle_destroy(struct cluster *cluster)
 
 enum outcome lifecycle_node_start(struct cluster *cluster, unsigned node)
 {
-    return end_drain(node_set_of(node), node_ops(cluster)->start(cluster, node));
+    return node_ops(cluster)->start(cluster, node);
 }
 
 enum outcome lifecycle_node_stop(struct cluster *cluster, unsigned node)

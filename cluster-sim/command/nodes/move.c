@@ -185,7 +185,7 @@ static enum outcome run_move(struct cluster *cluster, const struct arguments *ar
     TRY(arguments_has(arguments, &force_option) ? move_world_by_force(cluster, node)
                                                 : move(cluster, node, false));
     const enum status result = request_stay(node);
-    if (result != STATUS_OK && result != STATUS_INVALID) { /* older releases stay unasked */
+    if (result != STATUS_OK) {
         progress("warning: the world may leave node %u again: %s; repeat the command", node,
                  call.sentence);
     }

@@ -69,8 +69,7 @@ struct node_ops {
                              char reason[REASON_BYTES_MAX]);
     /* Give the node, which is down, the sizes of `cluster`. */
     enum outcome (*resize)(const struct cluster *cluster, unsigned node);
-    /* OK: the node runs with the cluster's sizes. UNSUPPORTED: its agent is too old to tell.
-     * STALE: anything else. */
+    /* OK: the node runs with the cluster's sizes. STALE: anything else. */
     enum status (*check_sizes)(const struct cluster *cluster, unsigned node);
     /* What the node gets at its next start (include/agent_settings.h). */
     enum outcome (*read_settings)(const struct cluster *cluster, unsigned node,

@@ -41,7 +41,7 @@ static bool decode(const struct background_call *call, struct agent_settings *se
     return call->status == STATUS_OK && strncmp(call->text, key, strlen(key)) == 0 &&
            sodium_base642bin((uint8_t *)settings, sizeof *settings, text, strcspn(text, "\n"), NULL,
                              &bytes, NULL, BASE64) == 0 &&
-           (bytes == sizeof *settings || bytes == AGENT_SETTINGS_SHORT_BYTES);
+           bytes == sizeof *settings;
 }
 
 static enum outcome fail_request(unsigned node, const char *what)
@@ -50,30 +50,12 @@ static enum outcome fail_request(unsigned node, const char *what)
                         calls->sentence);
 }
 
-static enum outcome request(const struct cluster *cluster, unsigned node, const char *verb,
-                            const char *argument)
-{
-    TRY(background_process_need(cluster));
-    const enum status status =
-        node_request(calls, node, COMMAND_AGENT_END_MS, "agent %s%s", verb, argument);
-    if (status == STATUS_INVALID) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the agent of node %u is older than release 0.14; on bare metal: %s "
-                            "upgrade %s; on a host, install this release, then as root: systemctl "
-                            "restart 'eidolon-*'",
-                            node, command_name(), cluster->shown);
-    }
-    return status == STATUS_OK ? OUTCOME_OK
-                               : fail_request(node, argument[0] != 0 ? "change" : "read");
-}
-
 enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
                                struct agent_settings *settings)
 {
     TRY(background_process_need(cluster));
     if (node_request(calls, node, COMMAND_AGENT_END_MS, "agent settings all") != STATUS_OK) {
-        TRY(calls->status == STATUS_INVALID ? request(cluster, node, "settings", "")
-                                            : fail_request(node, "read"));
+        return fail_request(node, "read");
     }
     return decode(calls, settings)
                ? OUTCOME_OK
@@ -86,16 +68,12 @@ enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
                                 const struct agent_change *change)
 {
     char text[2 * sizeof *change];
-    uint8_t halves[sizeof *change];
-    const size_t bytes =
-        change->read.heartbeat_ms != 0 ? sizeof change->read : AGENT_SETTINGS_SHORT_BYTES;
-    memcpy(halves, &change->read, bytes);
-    memcpy(halves + bytes, &change->wanted, bytes);
-    sodium_bin2base64(text, sizeof text, halves, 2 * bytes, BASE64);
-    explicit_bzero(halves, sizeof halves);
-    const enum outcome outcome = request(cluster, node, "configure ", text);
+    TRY(background_process_need(cluster));
+    sodium_bin2base64(text, sizeof text, (const uint8_t *)change, sizeof *change, BASE64);
+    const enum status status =
+        node_request(calls, node, COMMAND_AGENT_END_MS, "agent configure %s", text);
     explicit_bzero(text, sizeof text);
-    return outcome;
+    return status == STATUS_OK ? OUTCOME_OK : fail_request(node, "change");
 }
 
 /* --- By the directory --- */
@@ -158,17 +136,15 @@ static void note_newest(struct settings_survey *survey, const struct agent_setti
     }
 }
 
-/* Returns the nodes whose agents do not know the request. */
-static node_set ask_agents(node_set nodes, const char *line, struct settings_survey *survey)
+static void ask_agents(node_set nodes, struct settings_survey *survey)
 {
-    node_set refusing = 0;
     FOR_EACH_NODE (node, nodes) {
-        node_request_start(&calls[node - 1], node, COMMAND_MANAGEMENT_DEADLINE_MS, "%s", line);
+        node_request_start(&calls[node - 1], node, COMMAND_MANAGEMENT_DEADLINE_MS,
+                           "agent settings all");
     }
     background_calls_wait_nodes(
         calls, nodes, clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
     FOR_EACH_NODE (node, nodes) {
-        refusing |= calls[node - 1].status == STATUS_INVALID ? node_set_of(node) : 0;
         if (decode(&calls[node - 1], &survey->of[node])) {
             survey->answered |= node_set_of(node);
             note_newest(survey, &survey->of[node]);
@@ -176,7 +152,6 @@ static node_set ask_agents(node_set nodes, const char *line, struct settings_sur
             survey->of[node] = (struct agent_settings){0};
         }
     }
-    return refusing;
 }
 
 void node_settings_survey(const struct cluster *cluster, node_set nodes,
@@ -198,8 +173,7 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
         }
     }
     const struct agent_settings here = survey->newest;
-    survey->older = ask_agents(has_agents ? nodes : 0, "agent settings all", survey);
-    survey->older &= ~ask_agents(survey->older, "agent settings", survey);
+    ask_agents(has_agents ? nodes : 0, survey);
     const uint64_t newest = survey->newest.network.revision;
     /* A command before release 0.16 takes over a revision without its timers. */
     survey->directory_lags =

@@ -18,7 +18,6 @@ MUST_CHECK enum outcome node_settings_compare(const struct cluster *cluster, uns
 
 struct settings_survey {
     node_set answered;
-    node_set older; /* of those: agents that know only the short form */
     struct agent_settings of[COMMAND_NODES_MAX + 1];
     struct agent_settings newest; /* by the revision, including the directory's */
     node_set lagging;             /* with a lower revision, or not yet restarted */
@@ -26,7 +25,7 @@ struct settings_survey {
     bool directory_lags;          /* a boot.conf here has a lower revision, or other values */
 };
 
-/* Ask the agents of `nodes` at once. Silent ones, and those before release 0.14, are left out.
+/* Ask the agents of `nodes` at once. Silent ones are left out.
  * Local nodes answer by their files. */
 void node_settings_survey(const struct cluster *cluster, node_set nodes,
                           struct settings_survey *survey);

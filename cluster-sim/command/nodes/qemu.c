@@ -71,6 +71,16 @@ bool qemu_is_there(void)
     return named_qemu() != NULL || qemu_is_ours() || file_in_path(DISTRIBUTION_QEMU);
 }
 
+static bool file_has_text(const char *path, const char *text)
+{
+    char *data = NULL;
+    size_t bytes;
+    const bool has = file_load(path, COMMAND_KERNEL_BYTES_MAX, &data, &bytes) == 0 &&
+                     memmem(data, bytes, text, strlen(text)) != NULL;
+    free(data);
+    return has;
+}
+
 /* Warn, once, if the running QEMU of `node` is not our build. The version that `--version` prints
  * is read from the executable of the process, so that a script in between does not matter. A
  * service may not follow the link `exe` of another user, and takes the first argument. */
@@ -85,8 +95,8 @@ static void warn_of_defect(unsigned node, const char *qemu)
     }
     snprintf(executable, sizeof executable, "/proc/%ld/exe", (long)pid);
     snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)pid);
-    if (kernel_has_text(executable, version) ||
-        (file_read(path, words, sizeof words, NULL) == 0 && kernel_has_text(words, version)) ||
+    if (file_has_text(executable, version) ||
+        (file_read(path, words, sizeof words, NULL) == 0 && file_has_text(words, version)) ||
         !qemu_running(node, NULL)) {
         return;
     }

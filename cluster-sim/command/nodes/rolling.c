@@ -106,10 +106,8 @@ static bool has_preferences(const struct cluster *cluster)
 
 bool rolling_is_drained(const struct cluster_status *status, unsigned node)
 {
-    char path[NODE_PATH_BYTES];
     const struct node_status *about = &status->nodes[node];
-    return about->stays_down && (strstr(about->absence, AGENT_DRAINED) != NULL ||
-                                 access(node_path(path, node, DRAINED_FILE), F_OK) == 0);
+    return about->stays_down && strstr(about->absence, AGENT_DRAINED) != NULL;
 }
 
 static enum outcome refuse_drained(const struct cluster *cluster,

@@ -48,7 +48,7 @@ MUST_CHECK enum outcome rolling_run(struct rolling *rolling);
 /* Has SIGINT or SIGTERM arrived? For hooks that wait. */
 bool rolling_is_interrupted(void);
 
-/* Has `host drain` stopped it? Of an agent before release 0.16, only that directory knows. */
+/* Has `host drain` stopped it? */
 bool rolling_is_drained(const struct cluster_status *status, unsigned node);
 
 #endif

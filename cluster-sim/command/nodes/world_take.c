@@ -72,17 +72,14 @@ static uint64_t newest_epoch(const struct cluster *cluster, const struct cluster
     return newest;
 }
 
-enum turn { TURN_DONE, TURN_FAILED, TURN_TAKER_FAILED, TURN_UNKNOWN };
+enum turn { TURN_DONE, TURN_FAILED, TURN_TAKER_FAILED };
 
-/* From one node. TAKER_FAILED: said. UNKNOWN: its release cannot do that. */
+/* From one node. TAKER_FAILED: said. */
 static enum turn take_turn(const struct cluster *cluster, unsigned node, uint64_t epoch,
                            const struct world_taker *taker, char reason[REASON_BYTES_MAX])
 {
     bool failed = false;
     enum status status = keep_checkpoint(node, epoch, reason);
-    if (status == STATUS_INVALID) {
-        return TURN_UNKNOWN;
-    }
     if (status == STATUS_OK) {
         struct world_source source;
         status = world_source_open(&source, cluster, node, reason);
@@ -117,19 +114,11 @@ static enum outcome take_from_nodes(const struct cluster *cluster, const struct 
                                 taker->what, command_name(), cluster->shown);
         }
         epoch = epoch == 0 ? newest_epoch(cluster, &status) : epoch;
-        bool all_unknown = true;
         for (unsigned turn = 0, node; (node = next_node(cluster, &status, turn)) != 0; turn++) {
             enum turn result = take_turn(cluster, node, epoch, taker, reason);
             if (result == TURN_DONE || result == TURN_TAKER_FAILED) {
                 return result == TURN_DONE ? OUTCOME_OK : OUTCOME_FAILED;
             }
-            all_unknown = all_unknown && result == TURN_UNKNOWN;
-        }
-        if (all_unknown && status.host != 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "%s failed: the nodes of %s run a release that cannot do it "
-                                "yet; upgrade them first: %s upgrade %s",
-                                taker->what, cluster->shown, command_name(), cluster->shown);
         }
         sleep_ms(COMMAND_BACKUP_ASK_MS);
     }

@@ -9,7 +9,6 @@
 
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/container.h"
 #include "cluster-sim/command/rootfs/debian.h"
 #include "cluster-sim/command/rootfs/directory.h"
@@ -194,7 +193,7 @@ static enum outcome fit_nodes(const struct arguments *arguments, struct create_o
         options->memory_mib = needed.memory_mib;
     } else {
         raise_to("--memory", &options->memory_mib, least.memory_mib,
-                 kernel_named_pages() ? sizes_memory_mib_least(&needed) : needed.memory_mib);
+                 sizes_memory_mib_least(&needed));
     }
     return OUTCOME_OK;
 }
@@ -267,9 +266,9 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     unsigned mib = (unsigned)(bytes >> 20), *world_mib = &options->world_memory_mib;
     unsigned needed =
         source == SOURCE_SMALL ? ROOTFS_SMALL_WORLD_MIB + ROOTFS_PYTHON_WORLD_MIB : mib + beside;
-    const bool has_default_size =
-        is_debian(source) && !arguments_has(arguments, &create_world_memory_option) &&
-        !arguments_has(arguments, &create_disk_option) && kernel_named_pages();
+    const bool has_default_size = is_debian(source) &&
+                                  !arguments_has(arguments, &create_world_memory_option) &&
+                                  !arguments_has(arguments, &create_disk_option);
     if (has_default_size || arguments_has(arguments, &create_size_option)) {
         return fit_size(arguments, source, needed, options);
     }

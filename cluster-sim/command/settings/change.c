@@ -45,15 +45,13 @@ static enum outcome fail_unfinished(const struct cluster *cluster,
 
 /* --- Storing --- */
 
-/* The low bits of a revision are random, so that two simultaneous changes have an order. An agent
- * before release 0.16 wants a restart for any new revision. */
+/* The low bits of a revision are random, so that two simultaneous changes have an order. */
 static enum outcome revise(const struct cluster *cluster, struct settings_change *change)
 {
     const struct settings_survey *survey = &change->survey;
     struct boot_network *network = &change->target.network;
     uint16_t random = 0;
-    if (!placement_of(cluster)->has_agents || survey->answered != cluster->members ||
-        (survey->older != 0 && !member_needs_restart(&survey->newest, &change->target))) {
+    if (!placement_of(cluster)->has_agents || survey->answered != cluster->members) {
         return OUTCOME_OK;
     }
     int error = secrets_draw_bytes(&random, sizeof random);
@@ -172,8 +170,8 @@ enum outcome settings_change_revise(struct cluster *cluster, const char *verb, c
 
 /* --- Restarting --- */
 
-/* A restart does not help a node whose agent is silent; require_done reports it. An older agent
- * does not know that a VLAN needs one. */
+/* A restart does not help a node whose agent is silent; require_done reports it. `set-vlan` does
+ * not record that it needs one. */
 static bool has_settings(const struct rolling *rolling, unsigned node)
 {
     const char *vlan = rolling->status->nodes[node].vlan;

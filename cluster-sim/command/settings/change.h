@@ -4,8 +4,7 @@
  * The result gets a higher revision, and goes to the directory and then to all agents. A rolling
  * restart applies it. For a new address all nodes stop first, so that the world never has two.
  *
- * Without a new revision, other directories do not follow. That is so for a VLAN if an agent is
- * older than release 0.14, and for the time server and sizes if one is silent or older than 0.16.
+ * If an agent is silent, there is no new revision, and other directories do not follow.
  *
  * All functions work in the cluster's directory, and report their failures. */
 #ifndef EIDOLON_COMMAND_SETTINGS_CHANGE_H

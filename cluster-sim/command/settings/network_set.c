@@ -190,12 +190,6 @@ static enum outcome plan_timers(const struct cluster *cluster, const struct argu
     TRY(create_check_timers(wanted->heartbeat_ms, wanted->election_timeout_ms));
     FOR_EACH_NODE (node, cluster->members) {
         TRY(require_agent(cluster, node));
-        if (change.survey.of[node].heartbeat_ms == 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "the agent of node %u is older than release 0.16, and cannot "
-                                "change timers; nothing was changed; see: %s help upgrade",
-                                node, command_name());
-        }
     }
     return OUTCOME_OK;
 }

@@ -134,11 +134,6 @@ static enum outcome command_ntp_step(const struct cluster *cluster, bool json)
     TRY(status_await_world(cluster, &status, "ntp --step", 0));
     TRY(ask_server_again(cluster));
     const enum status result = nodes_change(cluster, "time-step", &call);
-    if (result == STATUS_INVALID) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the nodes' release cannot step the clock; first run: %s upgrade %s",
-                            command_name(), cluster->shown);
-    }
     if (result != STATUS_OK || sscanf(call.text, "stepped 1 time_ms %llu", &time_ms) != 1) {
         return outcome_fail(result == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
                             "ntp --step failed: %s; look at: %s status %s", call.sentence,

@@ -106,51 +106,10 @@ static bool has_room(const struct rolling *rolling, unsigned node)
 static bool has_sizes(const struct rolling *rolling, unsigned node)
 {
     return has_room(rolling, node) &&
-           node_ops(rolling->cluster)->check_sizes(rolling->cluster, node) != STATUS_STALE;
+           node_ops(rolling->cluster)->check_sizes(rolling->cluster, node) == STATUS_OK;
 }
 
 /* --- The world --- */
-
-/* Releases up to 0.6 know only `--world-memory`, from which all other sizes follow. */
-static enum outcome check_releases(const struct cluster *cluster, const struct cluster *larger)
-{
-    static struct cluster implied;
-    char reason[REASON_BYTES_MAX];
-    implied = *cluster;
-    const bool needs_paging = larger->program_mib != 0 || !sizes_fit_unpaged(larger, reason);
-    const bool is_implied =
-        !needs_paging && sizes_fit_world(&implied, larger->world_memory_mib) == OUTCOME_OK &&
-        implied.memory_mib == larger->memory_mib && implied.disk_mib == larger->disk_mib;
-    FOR_EACH_NODE (node, cluster->members) {
-        const struct node_status *about = &status.nodes[node];
-        if (needs_paging && about->state == NODE_UP && about->answered &&
-            !about->store.has_paging) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "these sizes need release 0.7, and node %u runs %s; nothing was "
-                                "changed; first: %s upgrade %s",
-                                node, about->release, command_name(), cluster->shown);
-        }
-        /* Earlier releases use a larger disk only if the world grows, too. */
-        if (about->state == NODE_UP && about->answered && about->past.disk_bytes == 0 &&
-            larger->disk_mib > cluster->disk_mib &&
-            larger->world_memory_mib == cluster->world_memory_mib) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "--disk alone needs release 0.9, and node %u runs %s; nothing was "
-                                "changed; first: %s upgrade %s",
-                                node, about->release, command_name(), cluster->shown);
-        }
-        const enum status reported =
-            is_implied ? STATUS_OK : node_ops(cluster)->check_sizes(cluster, node);
-        if (reported == STATUS_UNSUPPORTED) {
-            return outcome_fail(
-                OUTCOME_FAILED,
-                "the agent of node %u is too old for these sizes; nothing was changed; install "
-                "this release on its host, then there, as root: systemctl restart 'eidolon-*'",
-                node);
-        }
-    }
-    return OUTCOME_OK;
-}
 
 /* Can it, and can its nodes? Changes nothing. */
 static enum outcome check(const struct cluster *cluster, const struct cluster *larger)
@@ -175,10 +134,6 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
         return outcome_fail(OUTCOME_USAGE, "a world only grows: this one has %u MiB",
                             cluster->world_memory_mib);
     }
-    if (status.nodes[status.host].past.memory_room == 0) {
-        return outcome_fail(OUTCOME_FAILED, "the nodes run an older release; first: %s upgrade %s",
-                            command_name(), cluster->shown);
-    }
     system_look(is_unresponsive ? 0 : status.attach_port, COMMAND_RESIZE_MS, &status.system);
     if (!is_unresponsive && status.system.state == SYSTEM_UNKNOWN) {
         return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
@@ -197,24 +152,16 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
                             "that, when it is created",
                             cluster->disk_mib);
     }
-    return check_releases(cluster, larger);
+    return OUTCOME_OK;
 }
 
-/* Kernels and agents must know of cores, also to go back to one. */
 static enum outcome check_cores(const struct cluster *cluster, const struct cluster *larger)
 {
     if (cluster_cores(cluster) == 1 && cluster_cores(larger) == 1) {
         return OUTCOME_OK;
     }
     FOR_EACH_NODE (node, cluster->members) {
-        const struct node_status *about = &status.nodes[node];
         struct agent_settings settings;
-        if (about->answered && !status_node_knows_cores(about)) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "several cores need release 0.14, and node %u runs %s; nothing was "
-                                "changed; first: %s upgrade %s",
-                                node, about->release, command_name(), cluster->shown);
-        }
         TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
         cores_warn_host(larger, node, settings.host_cores);
     }
@@ -229,9 +176,8 @@ static enum outcome check_cpu_level(const struct cluster *cluster, const struct 
         TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
         if (settings.cpu_level_max < larger->cpu_level) {
             return outcome_fail(OUTCOME_FAILED,
-                                "the machine of node %u lacks x86-64-v3, or its agent is older "
-                                "than release 0.17; nothing was changed; replace the machine, or "
-                                "upgrade the agent (docs/upgrading.md)",
+                                "the machine of node %u lacks x86-64-v3; nothing was changed; "
+                                "replace the machine",
                                 node);
         }
     }

@@ -17,28 +17,13 @@
 static struct settings_change change = {.verb = "vlan", .sets = SETS_VLAN};
 static char setting[VLAN_TEXT_BYTES];
 
-static enum outcome check_node(const struct cluster *cluster, unsigned node)
+static enum outcome check_node(unsigned node)
 {
     static struct background_call call;
-    const struct node_status *about = &change.status.nodes[node];
-    const enum status answer =
-        node_request(&call, node, COMMAND_AGENT_END_MS, "agent check-vlan %s", setting);
-    if (answer == STATUS_INVALID) {
-        return outcome_fail(
-            OUTCOME_FAILED,
-            "the agent of node %u is too old for a VLAN; nothing was changed; install this release "
-            "on its host, then there, as root: systemctl restart 'eidolon-*'",
-            node);
-    }
-    if (answer != STATUS_OK) {
+    if (node_request(&call, node, COMMAND_AGENT_END_MS, "agent check-vlan %s", setting) !=
+        STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED, "vlan failed at node %u: %s; nothing was changed", node,
                             call.sentence);
-    }
-    if (about->answered && about->vlan[0] == 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "a VLAN needs release 0.13, and node %u runs %s; nothing was changed; "
-                            "first: %s upgrade %s",
-                            node, about->release, command_name(), cluster->shown);
     }
     return OUTCOME_OK;
 }
@@ -58,20 +43,6 @@ static enum outcome check_world(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
-/* It was down during the check. */
-static enum outcome refuse_older(const struct cluster *cluster)
-{
-    FOR_EACH_NODE (node, cluster->members) {
-        if (change.status.nodes[node].vlan[0] == 0) {
-            return outcome_fail(OUTCOME_DEGRADED,
-                                "the release of node %u is too old for a VLAN; to give it the "
-                                "setting: %s upgrade %s",
-                                node, command_name(), cluster->shown);
-        }
-    }
-    return OUTCOME_OK;
-}
-
 static enum outcome set_vlan(struct cluster *cluster, const char *text)
 {
     struct hosts hosts = cluster->hosts;
@@ -80,15 +51,14 @@ static enum outcome set_vlan(struct cluster *cluster, const char *text)
     (void)snprintf(change.options, sizeof change.options, " %s", hosts_vlan_text(&hosts, setting));
     TRY(rolling_begin(cluster, &change.status, "vlan", "its VLAN changes while it runs"));
     FOR_EACH_NODE (node, cluster->members) {
-        TRY(check_node(cluster, node));
+        TRY(check_node(node));
     }
     TRY(hosts.vlan.id != 0 ? check_world(cluster) : OUTCOME_OK);
     TRY(settings_change_read(cluster, &change));
     change.target.network.vlan = hosts.vlan;
     TRY(settings_change_store(cluster, &change));
     TRY(settings_change_restart(cluster, &change));
-    TRY(operation_done(cluster, "vlan"));
-    return refuse_older(cluster);
+    return operation_done(cluster, "vlan");
 }
 
 static enum outcome run_vlan(struct cluster *cluster, const struct arguments *arguments)

@@ -21,7 +21,7 @@
 #define FIXED_PORT_FILE "fixed-agent-port" /* exists: --agent-port was given */
 #define HOSTS_ACCEL_FILE "hosts-accel"     /* nodes/node_settings.h */
 #define CHANGED_FILE "changed"             /* in nodeN: it runs with older settings */
-#define DRAINED_FILE "drained"             /* in nodeN: rolling_is_drained */
+#define DRAINED_FILE "drained"             /* in nodeN, left by earlier releases */
 #define ROSTER_FILE "roster"
 #define ROSTER_PENDING_FILE "roster.next"    /* being adopted: nodes/roster/adopt.h */
 #define REMOVED_DISK_FILE "disk.img.removed" /* in nodeN: that of the number's previous holder */

@@ -69,26 +69,6 @@ enum outcome sizes_fit_world(struct cluster *cluster, unsigned world_mib)
     return OUTCOME_OK;
 }
 
-bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_MAX])
-{
-    const unsigned world = cluster->world_memory_mib, disk = cluster->disk_mib;
-    const unsigned memory =
-        whole_memory_mib(larger(cluster->memory_mib, unpaged_memory_mib(world, disk)), world);
-    if (world > COMMAND_WORLD_MEMORY_MIB_MAX) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "it runs a world of at most %d MiB, not %u",
-                       COMMAND_WORLD_MEMORY_MIB_MAX, world);
-    } else if (disk < unpaged_disk_mib(world) || disk > COMMAND_DISK_MIB_MAX_UNPAGED) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "it needs disks of %u to %d MiB, not %u",
-                       unpaged_disk_mib(world), COMMAND_DISK_MIB_MAX_UNPAGED, disk);
-    } else if (cluster->memory_mib < memory) {
-        (void)snprintf(reason, REASON_BYTES_MAX, "it needs nodes with --memory %u, not %u", memory,
-                       cluster->memory_mib);
-    } else {
-        return true;
-    }
-    return false;
-}
-
 /* --- Nodes that page --- */
 
 static unsigned disk_mib_least(unsigned world_mib)

@@ -26,9 +26,6 @@ unsigned sizes_memory_mib_least(const struct cluster *cluster);
 enum { SIZES_TEXT_BYTES = 256 };
 const char *sizes_describe(const struct cluster *cluster, char text[SIZES_TEXT_BYTES]);
 
-/* Can a kernel without paging run this cluster? If not, `reason` says why. */
-bool sizes_fit_unpaged(const struct cluster *cluster, char reason[REASON_BYTES_MAX]);
-
 /* USAGE: the sizes of the world, the nodes and the disks do not fit each other; reported. */
 MUST_CHECK enum outcome sizes_check(const struct cluster *cluster);
 

@@ -241,13 +241,7 @@ static void report_done(const struct cluster *cluster, bool changed)
 
 static enum outcome check_kernel(const struct cluster *cluster, const char *path)
 {
-    if (kernel_is_before(KERNEL_NEXT, RELEASE_PREVIOUS_TEXT)) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "upgrade refused: %s is no kernel of release " RELEASE_PREVIOUS_TEXT
-                            " or later, and a cluster cannot go back further; nothing was "
-                            "changed; see \"Removals\" of 0.18.0 in CHANGELOG.md",
-                            path);
-    }
+    TRY(kernel_check_named(path));
     if (would_go_online(cluster, KERNEL_NEXT)) {
         return outcome_fail(OUTCOME_FAILED,
                             "upgrade refused: releases before 0.18 cannot keep a clone offline; "

@@ -103,6 +103,6 @@ class Resize(TestCase):
 
     @compat.needs_compat
     def test_a_world_of_an_earlier_release_names_its_own_way(self):
-        cluster = self.cluster(1, start=False, environment=compat.older_kernel(self))
+        cluster = self.enterContext(compat.StoredCluster("one", 1, compat.RELEASE_0_2))
         self.assertExit(cluster.try_command("resize", "--world-memory", 200),
                         FAILED, "world renew")

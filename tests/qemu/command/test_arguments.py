@@ -66,7 +66,6 @@ ARGUMENTS = {
                "--system": "NEW --system missing => missing", "--env": "NEW --env A => --env takes",
                "--package": "NEW --package less => --package", "--cpu": "NEW --cpu v9 => v9",
                "--cores": "NEW --cores 17 => 1 to 16",
-               "--protection-keys": "system with_protection_keys_a_program",
                **place_options("NEW", "arguments accelerator")},
     "deploy": {"HOST": "data_loss wrong_host", "--bridge": "HOSTED --bridge a/b => a/b",
                "--code": "HOSTED --code A => exactly one HOST",
@@ -421,6 +420,10 @@ class Table(fakes.FakeTestCase):
     def test_a_removed_command_names_its_upgrade_step(self):
         self.assertExit(eidolon("world", "renew", "c", "--yes"), USAGE, "was removed",
                         "with release 0.17.0", "CHANGELOG.md")
+
+    def test_a_removed_option_names_its_upgrade_step(self):
+        for words in [("create", "c", "--protection-keys")]:
+            self.assertExit(eidolon(*words), USAGE, "was removed", "CHANGELOG.md")
 
     def test_each_command_is_in_the_page_on_data_loss(self):
         """Either with what it destroys, or among those that destroy nothing."""

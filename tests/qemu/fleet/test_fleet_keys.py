@@ -238,10 +238,9 @@ class OlderCode(Logins, lab.TestCase):
         self.place = pathlib.Path(plant.directory).parent
         owner = f"{plant.directory}/ssh/owner"
         add = "admin", "add", "ann", generate_key(f"{self.place}/ann") + ".pub"
-        login = self.log_in(owner)
-        plant.command("history", "keep", "old")
-        self.assertExit(plant.try_command(*add), FAILED, "upgrade")
+        plant.old.command("history", "keep", "old")
         plant.command("upgrade")
+        login = self.log_in(owner)
         plant.command(*add)
         self.assertOpen(login)
         lost = shutil.move(owner, self.place)

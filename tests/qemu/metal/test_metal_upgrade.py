@@ -49,7 +49,6 @@ class OneNode(kernel_slots.TestCase):
         self.assertRuns(good)
         self.assertKeeps(good)
         self.assertWorldIsIntact()
-        self.plant.command("upgrade", "--finalize")
 
     def test_wdat_ends_a_hang_after_the_node_has_started(self):
         table = kernel_variants.write(self.place, "wdat", wdat_for_q35())
@@ -92,7 +91,6 @@ class OneNode(kernel_slots.TestCase):
         self.interrupt_upgrade(machine, good)
         self.assertKeeps(KERNEL)
         self.assertIn("on trial", self.plant.try_command("status").stdout)
-        self.assertExit(self.plant.try_command("upgrade", "--finalize"), lab.FAILED, "unfinished")
         self.upgrade(before, lab.OK, "node 1 has no watchdog")
         self.assertRuns(KERNEL)
         self.interrupt_upgrade(machine, good)
@@ -108,7 +106,7 @@ class OneNode(kernel_slots.TestCase):
         machine.power_on()
         self.start_world()
         kernel = Path(KERNEL).read_bytes()
-        for content, why in ((kernel.replace(b"kernel hash ", bytes(12)), "no built-in agent"),
+        for content, why in ((kernel.replace(b"agent release", bytes(13)), "is no kernel of"),
                              (kernel.ljust(32 << 20), "too large"), (b"text", "not an ELF")):
             self.upgrade(kernel_variants.write(self.place, "unfit", content), lab.FAILED, why)
         self.assertNotIn("is ended", machine.log())

@@ -130,41 +130,27 @@ class KernelOfCluster(fakes.FakeTestCase):
             self.restart(cluster, 3)
             self.assertKernels(cluster, NEW, OLD, OLD)
 
-    def start_as_release_0_1(self, cluster, node):
-        """That release gave QEMU the kernel where it lay, and kept none."""
-        self.do(cluster, "node", "kill", "DIR", node)
-        folder = os.path.join(cluster.directory, f"node{node}")
-        os.unlink(os.path.join(folder, "kernel.elf"))
-        script = os.path.join(self.folder(), "qemu")
-        with open(script, "w") as file:
-            file.write(f"""#!/usr/bin/env python3
-import os, sys
-given = sys.argv.index("-kernel") + 1
-os.unlink(sys.argv[given])
-sys.argv[given] = {self.installation.kernel!r}
-os.execv({fakes.FAKE_QEMU!r}, sys.argv)
-""")
-        os.chmod(script, 0o755)
-        self.do(cluster, "node", "start", "DIR", node, EIDOLON_QEMU=script)
-
-    def test_beside_nodes_that_keep_no_kernel_the_file_that_they_were_given_counts(self):
-        cluster = self.start()
-        for node in (1, 2):
-            self.start_as_release_0_1(cluster, node)
-        later = Installation(self.folder(), NEW)
-        self.do(cluster, "node", "kill", "DIR", 3)
-        self.assertExit(later.run(cluster, "node", "start", "DIR", 3), OK)
-        self.assertEqual(kernel_of(cluster, 3), OLD)
-
     def test_beside_nodes_whose_kernel_is_gone_the_command_says_what_it_takes(self):
         cluster = self.start()
         self.do(cluster, "node", "kill", "DIR", 3)
         for node in (1, 2):
-            self.start_as_release_0_1(cluster, node)
+            os.unlink(self.path(cluster, node, "kernel.elf"))
         self.installation.rebuild(NEW)
         result = self.do(cluster, "node", "start", "DIR", 3)
         self.assertIn("no longer there", result.stderr)
         self.assertEqual(kernel_of(cluster, 3), NEW)
+
+    def test_a_kernel_before_the_previous_release_is_refused(self):
+        cluster = self.start(nodes=1)
+        self.do(cluster, "stop", "DIR")
+        named = os.path.join(self.folder(), "named.elf")
+        for content in b"\x7fELF", b"\x7fELF agent release 0.16.0\0":
+            with open(named, "wb") as file:
+                file.write(content)
+            for words in ("start", "DIR"), ("create", named + ".new"):
+                self.assertExit(self.installation.run(cluster, *words, EIDOLON_KERNEL=named),
+                                FAILED, "is no kernel of release", "CHANGELOG.md")
+        self.assertFalse(os.path.exists(named + ".new"))
 
     def test_a_kernel_for_which_there_is_no_room_is_not_kept_in_part(self):
         cluster = self.start(nodes=1)

@@ -15,7 +15,7 @@ RELEASE_0_2 = "737a081"
 RELEASE_81BB865 = "81bb865"  # it calls itself 0.2.0, too
 RELEASE_0_8_5 = "f4ef73b"
 RELEASE_0_14_1 = "2065f94"
-PREVIOUS = earlier_releases.table()[-1].commit
+PREVIOUS = earlier_releases.previous().commit
 
 # In earlier releases `create` rarely fails with this. test_system_marks.c covers the fix.
 STALE_MARK = "pages of its system's files, not"
@@ -52,14 +52,6 @@ def unpack(name, folder, release=RELEASE_0_1):
         raise AssertionError(f"{packed} does not unpack")
 
 
-def older_kernel(test, release=RELEASE_0_2):
-    """An environment in which `create` and `start` take that release's kernel."""
-    folder = tempfile.TemporaryDirectory(prefix="eidolon-")
-    test.addCleanup(folder.cleanup)
-    unpack("kernel.elf", folder.name, release)
-    return {"EIDOLON_KERNEL": os.path.join(folder.name, "kernel.elf")}
-
-
 def package(release=RELEASE_81BB865):
     return earlier_releases.built(release)
 
@@ -70,10 +62,10 @@ def released_command(folder, release=RELEASE_81BB865):
     return os.path.join(folder, "usr", "bin", "eidolon")
 
 
-def released_kernel(folder, release):
-    """Unpacks the release's package into `folder`. Returns the path of its kernel."""
-    released_command(folder, release)
-    return os.path.join(folder, "usr", "lib", "eidolon", "kernel.elf")
+def released_kernel(directory, release):
+    """Unpacks the release's package into `directory`. Returns the path of its kernel."""
+    released_command(directory, release)
+    return os.path.join(directory, "usr", "lib", "eidolon", "kernel.elf")
 
 
 def released_cluster(test, *options, release=RELEASE_81BB865):
@@ -119,7 +111,7 @@ class Program:
 
 
 class StoredCluster(WatchedCluster):
-    """A cluster that an earlier release wrote, stopped. `old_kernel` is that release's."""
+    """A cluster that an earlier release wrote, stopped."""
 
     def __init__(self, name, nodes, release=RELEASE_0_1):
         self.parent = tempfile.mkdtemp(prefix="eidolon-")
@@ -128,5 +120,3 @@ class StoredCluster(WatchedCluster):
         self.digests = {}
         atexit.register(self.remove)
         unpack(f"{name}.tar", self.parent, release)
-        unpack("kernel.elf", self.parent, release)
-        self.old_kernel = os.path.join(self.parent, "kernel.elf")

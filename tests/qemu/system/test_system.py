@@ -9,7 +9,7 @@ import subprocess
 import compat
 import ssh_clients
 import system_files
-from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, UNBORN, USAGE, Cluster, TestCase,
+from lab import (EIDOLON, FAILED, NOT_FOUND, OK, ROOT, UNBORN, Cluster, TestCase,
                  altered_hardware, eidolon)
 from sets import on_qemu, release
 
@@ -133,8 +133,8 @@ class System(TestCase):
             self.assertExit(said, 128 + signal.SIGSEGV)
 
     @on_qemu
-    def test_with_protection_keys_a_program_that_goes_astray_ends_alone(self):
-        cluster = self.linux_cluster(protection_keys=True)
+    def test_a_program_that_goes_astray_ends_alone_also_after_a_failover(self):
+        cluster = self.linux_cluster()
         command, connection = self.start_counter(cluster)
         for count in (2, 3):
             self.assert_strays_end_alone(cluster)
@@ -163,12 +163,13 @@ class System(TestCase):
 
     @on_qemu
     def test_a_node_without_protection_keys_takes_a_world_that_has_them(self):
-        cluster = self.linux_cluster(protection_keys=True)
+        cluster = self.linux_cluster(
+            environment=altered_hardware(("\n-cpu\n(.*)", "\n-cpu\n\\1,+pku")))
         command, connection = self.start_counter(cluster)
         host = cluster.wait_host()
         lesser, count = host % 3 + 1, 1
         cluster.command("node", "stop", lesser)
-        cluster.environment = altered_hardware((",[+]pku\n", "\n"))
+        cluster.environment = {}
         cluster.start_node(lesser)
         cluster.wait_ok()
         for node in (lesser, host):
@@ -233,13 +234,6 @@ class System(TestCase):
             self.assertExit(eidolon("create", place, "--system", file), FAILED, reason)
             self.assertFalse(os.path.exists(place))
 
-    @compat.needs_compat
-    def test_protection_keys_are_not_for_a_kernel_without_linux_programs(self):
-        place, older = os.path.join(self.folder(), "c"), compat.older_kernel(self)
-        result = eidolon("create", place, "--protection-keys", environment=older)
-        self.assertExit(result, USAGE, "runs none")
-        self.assertFalse(os.path.exists(place))
-
     def test_a_world_too_small_for_its_system_gets_what_is_needed(self):
         folder = self.folder()
         place, file = os.path.join(folder, "c"), os.path.join(folder, "file")
@@ -251,5 +245,5 @@ class System(TestCase):
 
     @compat.needs_compat
     def test_a_world_of_an_earlier_release_names_the_way_to_a_shell(self):
-        cluster = self.cluster(nodes=1, start=False, environment=compat.older_kernel(self))
+        cluster = self.enterContext(compat.StoredCluster("one", 1, compat.RELEASE_0_2))
         self.assertExit(cluster.try_command("shell", "--", "true"), NOT_REACHED, "world renew")

@@ -84,27 +84,19 @@ static void answer_disk(uint64_t ticket, size_t from, size_t bytes)
     from = from < DISK ? from : DISK;
     bytes = bytes < DISK - from ? bytes : DISK - from;
     if (from <= lab.bad_offset && lab.bad_offset < from + bytes) {
-        bytes = lab.old ? lab.bad_offset - from : 0;
-        if (bytes == 0) {
-            owner_server_answer(lab.listener.server, ticket, "error IO_ERROR bad sector\n");
-            return;
-        }
+        owner_server_answer(lab.listener.server, ticket, "error IO_ERROR bad sector\n");
+        return;
     }
-    const int used = sprintf(text, "disk bytes %zu of %d%s", bytes, DISK, lab.old ? "\ndata " : "");
-    if (lab.old) {
-        sodium_bin2base64(text + used, sizeof text - (size_t)used, image + from, bytes,
-                          sodium_base64_VARIANT_ORIGINAL);
-    }
+    sprintf(text, "disk bytes %zu of %d\nok\n", bytes, DISK);
     lab.moved_bytes += bytes;
-    owner_server_answer_data(lab.listener.server, ticket, strcat(text, "\nok\n"), image + from,
-                             lab.old ? 0 : bytes);
+    owner_server_answer_data(lab.listener.server, ticket, text, image + from, bytes);
 }
 
 static bool asked(void *context, const struct owner_request *request)
 {
     (void)context;
-    size_t from, bytes = AGENT_DISK_PIECE_BYTES;
-    if (sscanf(request->line, "agent disk %zu %zu", &from, &bytes) == (lab.old ? 1 : 2)) {
+    size_t from, bytes;
+    if (sscanf(request->line, "agent disk %zu %zu", &from, &bytes) == 2) {
         answer_disk(request->ticket, from, bytes);
     } else if (strcmp(request->line, "put") == 0) {
         assert_memory_equal(request->data, image + lab.moved_bytes, request->data_bytes);
@@ -295,14 +287,6 @@ static void test_owner_client_bad_first_sector_costs_one_block(void **state)
     check_whole_disk();
 }
 
-static void test_owner_client_old_agent_serves_the_disk_in_base64(void **state)
-{
-    (void)state;
-    lab.old = true;
-    lab.bad_offset = 4 * BLOCK;
-    check_whole_disk();
-}
-
 static void test_owner_client_disk_reconnects_unless_the_agent_is_gone(void **state)
 {
     (void)state;
@@ -335,8 +319,6 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_owner_client_bad_first_sector_costs_one_block, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_old_agent_serves_the_disk_in_base64,
-                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_owner_client_disk_reconnects_unless_the_agent_is_gone,
                                         set_up, tear_down),
     };

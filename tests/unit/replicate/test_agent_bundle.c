@@ -226,22 +226,13 @@ static void test_bundle_taken_replaces_store_and_keys_without_exposing_them(void
     assert_reply(ask("agent erase"), "error BUSY");
 }
 
-static void test_bundle_in_base64_with_full_batches_is_taken(void **state)
+static void test_bundle_with_full_batches_is_taken(void **state)
 {
-    enum { PIECE_BYTES = 5760 };
     (void)state;
     begin(true, DATA_BYTES);
     bundle.blocks = BUILTIN_BATCH_BLOCKS;
     pack();
-    for (size_t at = 0; at < bundle.bytes; at += PIECE_BYTES) {
-        char line[2 * PIECE_BYTES];
-        sodium_bin2base64(line + sprintf(line, "agent bundle %zu ", at), sizeof line - 64,
-                          bundle.file + at,
-                          bundle.bytes - at < PIECE_BYTES ? bundle.bytes - at : PIECE_BYTES,
-                          sodium_base64_VARIANT_ORIGINAL);
-        assert_reply(ask(line), "ok");
-    }
-    assert_reply(ask("agent bundle done"), "ok");
+    assert_reply(upload(), "ok");
     take();
     assert_new();
 }
@@ -253,7 +244,7 @@ static void test_bundle_dropped_changes_nothing(void **state)
     assert_reply(upload(), "ok");
     assert_reply(ask("agent bundle drop"), "ok");
     assert_reply(ask("agent bundle done"), "error STALE");
-    assert_reply(ask("agent bundle 4096 AAAA"), "error STALE");
+    assert_reply(ask("agent bundle 4096"), "error STALE");
     assert_reply(ask("agent bundle 0 !"), "error INVALID");
     take();
     assert_old_from(0);
@@ -470,7 +461,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_agent_bundle_brings_its_roster_unless_that_is_older),
         cmocka_unit_test(test_bundle_taken_replaces_store_and_keys_without_exposing_them),
-        cmocka_unit_test(test_bundle_in_base64_with_full_batches_is_taken),
+        cmocka_unit_test(test_bundle_with_full_batches_is_taken),
         cmocka_unit_test(test_bundle_dropped_changes_nothing),
         cmocka_unit_test(test_bundle_power_cut_at_any_write_leaves_old_or_new),
         cmocka_unit_test(test_bundle_without_room_is_refused_unless_a_store_is_blank),

@@ -30,7 +30,7 @@ static void test_agent_bad_request_changes_nothing(void **state)
         "agent uncache",
         "agent monitor 00",
         "agent raw !",
-        "agent resize 31",
+        "agent disk 0",
         "agent set-time-server 1.2.3.4",
         "agent set-time-server 1.2.3.4:0",
     };
@@ -155,9 +155,9 @@ static void test_silent_disk_does_not_block_monitoring(void **state)
     (void)state;
     fake.operations_left = 0;
     for (unsigned at = 0; at < BUILTIN_QUEUE_MAX; at++) {
-        assert_null(fake_agent_ask(&fake, "agent disk 0"));
+        assert_null(fake_agent_ask(&fake, "agent disk 0 4096"));
     }
-    expect("agent disk 0", "error FULL");
+    expect("agent disk 0 4096", "error FULL");
     expect("status", "ok\n");
     expect("agent status", "machine kind medium\n");
     expect("agent log 0", "ok\n");
@@ -195,20 +195,16 @@ static void test_monitor_replaced_keys_stay_revoked(void **state)
 static void test_disk_reads_only_the_store(void **state)
 {
     (void)state;
-    uint8_t piece[AGENT_DISK_PIECE_BYTES];
     fake.platform.layout.data.offset = 1 << 20;
     uint8_t *store = fake.disk + fake.platform.layout.data.offset;
     fake.platform.entropy(&fake, store, 1 << 17);
-    expect("agent disk 4099", "disk bytes 8192 of 134217728\n");
-    assert_int_equal(decode_reply(piece, sizeof piece), sizeof piece);
-    assert_memory_equal(piece, store + 4099, sizeof piece);
     expect("agent disk 4096 65536", "disk bytes 65536 of 134217728\nok\n");
     assert_memory_equal(fake.reply_data, store + 4096, 65536);
     expect("agent disk 134213632 65536", "disk bytes 4096 of");
     assert_int_equal(fake.reply_data_bytes, 4096);
-    expect("agent disk 9223372036854775807", "disk bytes 0 of 134217728\nok\n");
+    expect("agent disk 9223372036854771712 4096", "disk bytes 0 of 134217728\nok\n");
     fake.bad = fake.platform.layout.data;
-    expect("agent disk 0", "error IO_ERROR");
+    expect("agent disk 0 4096", "error IO_ERROR");
 }
 
 static void test_backup_of_another_kind_ends_files_only_for_good(void **state)
@@ -264,7 +260,7 @@ static void resize(const char *line)
 static void test_sizes_erase_only_a_store_that_cannot_grow(void **state)
 {
     (void)state;
-    resize("agent resize 256");
+    resize("agent set-sizes 256 0 512 769");
     expect("agent has-sizes 256 0 512 769", "ok\n");
     assert_int_equal(fake.disk[0], 0);
     expect("agent has-sizes 300 260 512 1024", "error STALE");

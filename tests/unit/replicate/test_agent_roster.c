@@ -252,25 +252,6 @@ static void test_agent_configure_time_server_needs_no_restart_but_timers_do(void
     assert_int_equal(booted_module().config.time_server_port[0], 123);
 }
 
-static void test_agent_configure_in_the_short_form_keeps_the_timers(void **state)
-{
-    (void)state;
-    uint8_t halves[2][AGENT_SETTINGS_SHORT_BYTES];
-    char line[512] = "agent configure ";
-    struct agent_change change = read_settings();
-    expect("agent settings", "data ");
-    assert_int_equal(sodium_base642bin(halves[0], sizeof halves[0], fake.reply + 5,
-                                       strcspn(fake.reply + 5, "\n"), NULL, NULL, NULL, BASE64),
-                     0);
-    change.wanted.network.revision++;
-    memcpy(halves[1], &change.wanted, sizeof halves[1]);
-    sodium_bin2base64(line + 16, sizeof line - 16, halves[0], sizeof halves, BASE64);
-    expect(line, "ok\n");
-    const struct agent_settings now = read_settings().read;
-    assert_int_equal(now.network.revision, change.wanted.network.revision);
-    assert_int_equal(now.heartbeat_ms, change.read.heartbeat_ms);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,7 +267,6 @@ int main(void)
         AGENT_TEST(test_agent_configure_applies_once_and_at_the_next_boot),
         AGENT_TEST(test_agent_configure_refuses_what_the_node_cannot_have),
         AGENT_TEST(test_agent_configure_time_server_needs_no_restart_but_timers_do),
-        AGENT_TEST(test_agent_configure_in_the_short_form_keeps_the_timers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

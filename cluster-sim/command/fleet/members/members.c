@@ -85,9 +85,7 @@ static const char *first_roster_obstacle(const struct cluster *cluster,
     if ((others & ~status->nodes[status->leader].roster.linked) != 0) {
         return "another node is down, and a cluster's first change needs all that stay";
     }
-    return roster_client_old_agents(cluster, status) != 0
-               ? "the agent of another node is older than release 0.14"
-               : NULL;
+    return NULL;
 }
 
 static enum outcome commit_new_keys(struct cluster *cluster, struct cluster_status *status,
@@ -105,9 +103,6 @@ static enum outcome commit_new_keys(struct cluster *cluster, struct cluster_stat
         }
     }
     TRY(members_commit(cluster, status, draft, facts->members));
-    if (cluster->generation == 1) {
-        progress("from now on, the cluster needs release 0.14 or later");
-    }
     FOR_EACH_NODE (node, nodes) {
         progress("node %u has a new key, so its previous machine cannot rejoin; if somebody else "
                  "may have its disk: %s keys rotate %s",

@@ -183,14 +183,7 @@ enum outcome agents_send_monitor(const struct cluster *cluster,
 
 void agents_note_backup(const struct cluster *cluster, bool is_file)
 {
-    struct cluster older = *cluster;
     ask_all(cluster, is_file ? "agent backup file" : "agent backup", COMMAND_STATUS_DEADLINE_MS);
-    FOR_EACH_NODE (node, cluster->members) {
-        if (calls[node - 1].status != STATUS_INVALID) {
-            older.members &= ~node_set_of(node);
-        }
-    }
-    ask_all(&older, "agent backup", COMMAND_STATUS_DEADLINE_MS);
 }
 
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status)
@@ -227,50 +220,33 @@ enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, c
     char line[32];
     (void)cluster;
     (void)snprintf(line, sizeof line, "agent %s", verb);
-    enum status status = request(node, line, COMMAND_AGENT_END_MS);
-    if (strcmp(verb, "leave") == 0) {
-        verb = "stop";
-        status =
-            status == STATUS_INVALID ? request(node, "agent stop", COMMAND_AGENT_END_MS) : status;
-    }
-    return judge(node, status, verb);
+    return judge(node, request(node, line, COMMAND_AGENT_END_MS),
+                 strcmp(verb, "leave") == 0 ? "stop" : verb);
 }
 
+/* Without a CPU level, the agent keeps its own: another directory may have raised it. */
 enum status agents_request_sizes(const struct cluster *sizes, unsigned node, const char *verb,
-                                 unsigned cores, unsigned within_ms)
+                                 unsigned within_ms)
 {
     char line[80];
     const int used =
-        snprintf(line, sizeof line, "agent %s %u %u %u %u", verb, sizes->world_memory_mib,
-                 sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib);
+        snprintf(line, sizeof line, "agent %s %u %u %u %u %u", verb, sizes->world_memory_mib,
+                 sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib,
+                 cluster_cores(sizes));
     if (sizes->cpu_level != BOOT_CPU_V2) {
-        (void)snprintf(line + used, sizeof line - (size_t)used, " %u %u", cores, sizes->cpu_level);
-        const enum status status = request(node, line, within_ms);
-        if (status != STATUS_REFUSED) {
-            return status;
-        }
-        line[used] = '\0'; /* an agent before release 0.17 has had that level from the start */
-    }
-    if (cores > 1) {
-        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", cores);
+        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", sizes->cpu_level);
     }
     return request(node, line, within_ms);
 }
 
 static enum status request_sizes(const struct cluster *sizes, unsigned node, const char *verb)
 {
-    return agents_request_sizes(sizes, node, verb, cluster_cores(sizes), COMMAND_AGENT_END_MS);
+    return agents_request_sizes(sizes, node, verb, COMMAND_AGENT_END_MS);
 }
 
 enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
 {
-    enum status status = request_sizes(cluster, node, "set-sizes");
-    if (status == STATUS_INVALID && cluster->program_mib == 0) { /* an agent up to release 0.6 */
-        char line[32];
-        (void)snprintf(line, sizeof line, "agent resize %u", cluster->world_memory_mib);
-        status = request(node, line, COMMAND_AGENT_END_MS);
-    }
-    return judge(node, status, "resize");
+    return judge(node, request_sizes(cluster, node, "set-sizes"), "resize");
 }
 
 enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node)
@@ -289,10 +265,7 @@ enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node)
 
 enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
 {
-    const enum status status = request_sizes(cluster, node, "has-sizes");
-    return status == STATUS_OK        ? status
-           : status == STATUS_INVALID ? STATUS_UNSUPPORTED
-                                      : STATUS_STALE;
+    return request_sizes(cluster, node, "has-sizes") == STATUS_OK ? STATUS_OK : STATUS_STALE;
 }
 
 unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
@@ -330,7 +303,7 @@ enum outcome agents_read_log(unsigned node, bool older, uint64_t from, struct lo
     piece->next = from;
     piece->failure = call->sentence;
     if (older && (status == STATUS_INVALID || status == STATUS_IO_ERROR)) {
-        return OUTCOME_OK; /* bare metal, an earlier release, or no such file */
+        return OUTCOME_OK; /* bare metal, or no such file */
     }
     if (status != STATUS_OK) {
         return status == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED;

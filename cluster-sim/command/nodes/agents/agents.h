@@ -45,14 +45,14 @@ MUST_CHECK enum outcome agents_start_node(const struct cluster *cluster, unsigne
 /* Once a signal sets *flag, agents_start_node succeeds without waiting for a machine's boot. */
 void agents_skip_boot_on(const volatile sig_atomic_t *flag);
 
-/* Send `verb` to the node's agent, such as leave, stop, kill or lose-disk. For an old
- * agent, leave falls back to stop. FAILED, TIMED_OUT: reported. */
+/* Send `verb` to the node's agent, such as leave, stop, kill or lose-disk.
+ * FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,
                                             const char *verb);
 
-/* Send a request of include/agent.h that takes sizes, in a form that the node's agent knows. */
+/* Send a request of include/agent.h that takes sizes. */
 MUST_CHECK enum status agents_request_sizes(const struct cluster *sizes, unsigned node,
-                                            const char *verb, unsigned cores, unsigned within_ms);
+                                            const char *verb, unsigned within_ms);
 /* Resize a stopped node to the sizes of `cluster`. FAILED, TIMED_OUT: reported. */
 MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
 /* Can a bare-metal node's disk and RAM hold these sizes? FAILED: no, or unknown; reported. */
@@ -71,7 +71,7 @@ MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsign
 MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const char *directory,
                                             const bool absent[COMMAND_NODES_MAX + 1]);
 
-/* Drop the staged bundles on all hosts. FAILED: a host is unreachable or too old; reported. */
+/* Drop the staged bundles on all hosts. FAILED: a host is unreachable; reported. */
 MUST_CHECK enum outcome agents_drop_bundles(const struct cluster *cluster);
 
 /* Send `verb` (start or stop) to all at once. Returns the number of failures. They are reported,

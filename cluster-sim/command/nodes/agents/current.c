@@ -1,6 +1,6 @@
 /* Is this copy of the cluster's directory current? The agents are asked before a command sends
  * them anything from it. Hosts check bundles themselves (agent/stale_bundle.h), but a blank host
- * has nothing to compare with, and those of release 0.8 and earlier do not compare. */
+ * has nothing to compare with. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +11,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -26,12 +27,7 @@ static enum status ask(unsigned node, const char *line)
 
 static enum status ask_sizes(const struct cluster *sizes, unsigned node)
 {
-    const unsigned cores = cluster_cores(sizes), within_ms = COMMAND_MANAGEMENT_DEADLINE_MS;
-    const enum status answer = agents_request_sizes(sizes, node, "has-sizes", cores, within_ms);
-    /* After a rollback, a built-in agent knows nothing of cores. */
-    return answer == STATUS_REFUSED && cores > 1
-               ? agents_request_sizes(sizes, node, "has-sizes", 1, within_ms)
-               : answer;
+    return agents_request_sizes(sizes, node, "has-sizes", COMMAND_MANAGEMENT_DEADLINE_MS);
 }
 
 /* Has the node run on its disk ever since `about` was collected? */
@@ -147,7 +143,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
         const struct node_status *about = &status->nodes[node];
         char kernel[NODE_PATH_BYTES];
         const char *difference = NULL;
-        if (about->host_silent || about->bundle_waits) {
+        if (about->host_silent || about->bundle_waits || release_is_too_old(agents_release(node))) {
             continue;
         }
         if (status_is_suspended(status, node)) {

@@ -17,8 +17,6 @@
 #include "cluster-sim/command/state/files.h"
 
 enum {
-    PIECE_BYTES = 5760, /* for an agent without binary data: in base64 it fits a request */
-    TEXT_BYTES = PIECE_BYTES / 3 * 4 + 1,
     CHUNK_MS = 15000, /* without progress; a stream can outrun the host's disk */
     UNPACK_MS = 20,   /* for each MiB of a bundle, which the host writes twice */
 };
@@ -91,11 +89,9 @@ static enum outcome send_chunk(struct sending *sending, const char *what,
                                struct progress_meter *meter)
 {
     static uint8_t chunk[OWNER_DATA_BYTES_MAX];
-    char line[TEXT_BYTES + 64];
+    char line[64];
     struct owner_client *client = sending->client;
-    const bool binary = owner_client_has_data(client);
-    const ssize_t got =
-        pread(sending->file, chunk, binary ? sizeof chunk : PIECE_BYTES, (off_t)sending->bytes);
+    const ssize_t got = pread(sending->file, chunk, sizeof chunk, (off_t)sending->bytes);
     if (got < 0) {
         return outcome_fail(OUTCOME_FAILED, "cannot read the %s of node %u: %s", what,
                             sending->node, strerror(errno));
@@ -107,17 +103,11 @@ static enum outcome send_chunk(struct sending *sending, const char *what,
         sending->client = NULL;
         return OUTCOME_OK;
     }
-    const int used = snprintf(line, sizeof line, "agent %s %llu%s", what,
-                              (unsigned long long)sending->bytes, binary ? "" : " ");
-    if (!binary) {
-        sodium_bin2base64(line + used, sizeof line - (size_t)used, chunk, (size_t)got,
-                          sodium_base64_VARIANT_ORIGINAL);
-    }
+    (void)snprintf(line, sizeof line, "agent %s %llu", what, (unsigned long long)sending->bytes);
     (void)crypto_generichash_update(&sending->checksum, chunk, (size_t)got);
     sending->bytes += (uint64_t)got;
     progress_add(meter, (uint64_t)got);
-    const enum status status =
-        owner_client_send(client, line, chunk, binary ? (size_t)got : 0, CHUNK_MS);
+    const enum status status = owner_client_send(client, line, chunk, (size_t)got, CHUNK_MS);
     return report(sending, what, status, owner_client_error(client));
 }
 
@@ -207,13 +197,6 @@ enum outcome agents_drop_bundles(const struct cluster *cluster)
                                     COMMAND_AGENT_MARGIN_MS);
     FOR_EACH_NODE (node, cluster->members) {
         const unsigned at = node - 1;
-        if (calls[at].status == STATUS_INVALID) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "the agent of node %u is of an older release: install eidolon on "
-                                "%s as it is here, then there, as root: systemctl restart "
-                                "'eidolon-*'",
-                                at + 1, hosts_address_of(cluster->hosts.names[at]));
-        }
         if (calls[at].status != STATUS_OK) {
             return outcome_fail(OUTCOME_FAILED, "all hosts have to take part, and node %u: %s",
                                 at + 1, calls[at].sentence);

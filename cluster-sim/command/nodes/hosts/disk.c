@@ -10,9 +10,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "include/agent.h"
 
-enum { CHUNKS = 4 * OWNER_REQUESTS_MAX, BLOCK_BYTES = 4096 };
+enum { CHUNKS = 4 * OWNER_REQUESTS_MAX, CHUNK_BYTES = OWNER_DATA_BYTES_MAX, BLOCK_BYTES = 4096 };
 enum {
     RUNS = 4, /* that are followed at once: pages, and the levels of the map */
     LONG_RUN_BYTES = OWNER_REQUESTS_MAX * OWNER_DATA_BYTES_MAX, /* the most that is read in vain */
@@ -28,9 +27,7 @@ struct chunk {
 
 struct host_disk {
     struct owner_client *client;
-    bool binary;                  /* false: the agent sends base64 */
     bool malformed;               /* a reply could not be parsed */
-    size_t chunk_bytes;           /* 0 before the first connection */
     uint64_t disk_bytes;          /* 0: not known yet */
     uint64_t requested, received; /* counts of chunks, which index the ring */
     uint64_t read_bytes;
@@ -46,28 +43,20 @@ struct host_disk {
 static bool reconnect(struct host_disk *disk)
 {
     disk->requested = disk->received = 0;
-    const enum status status = owner_client_connect(disk->client);
-    disk->binary = owner_client_has_data(disk->client);
-    disk->chunk_bytes = disk->binary ? OWNER_DATA_BYTES_MAX : AGENT_DISK_PIECE_BYTES;
-    return status == STATUS_OK;
+    return owner_client_connect(disk->client) == STATUS_OK;
 }
 
 static bool parse_chunk(struct host_disk *disk, struct chunk *chunk,
                         const struct owner_reply *reply)
 {
-    const char *text = strstr(reply->text, "\ndata ");
     unsigned long long bytes, disk_bytes;
-    size_t got = reply->data_bytes;
-    memcpy(chunk->data, reply->data, got);
     if (sscanf(reply->text, "disk bytes %llu of %llu", &bytes, &disk_bytes) != 2 ||
-        (text != NULL &&
-         sodium_base642bin(chunk->data, sizeof chunk->data, text + 6, strcspn(text + 6, "\n"), NULL,
-                           &got, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) ||
-        got != bytes) {
+        bytes != reply->data_bytes) {
         disk->malformed = true;
         return false;
     }
-    chunk->bytes = got;
+    memcpy(chunk->data, reply->data, reply->data_bytes);
+    chunk->bytes = reply->data_bytes;
     disk->disk_bytes = disk_bytes;
     return true;
 }
@@ -84,16 +73,13 @@ static bool receive(struct host_disk *disk)
 static const struct chunk *request(struct host_disk *disk, uint64_t from, size_t bytes)
 {
     char line[64];
-    const int used = snprintf(line, sizeof line, "agent disk %llu", (unsigned long long)from);
-    if (disk->binary) {
-        (void)snprintf(line + used, sizeof line - (size_t)used, " %zu", bytes);
-    }
+    (void)snprintf(line, sizeof line, "agent disk %llu %zu", (unsigned long long)from, bytes);
     if ((disk->requested - disk->received == OWNER_REQUESTS_MAX && !receive(disk)) ||
         owner_client_request(disk->client, line, COMMAND_MANAGEMENT_DEADLINE_MS) != STATUS_OK) {
         return NULL;
     }
     struct chunk *chunk = &disk->chunks[disk->requested++ % CHUNKS];
-    disk->read_bytes += disk->binary ? bytes : disk->chunk_bytes;
+    disk->read_bytes += bytes;
     chunk->from = from;
     chunk->wanted_bytes = bytes;
     chunk->bytes = 0;
@@ -117,7 +103,7 @@ static const struct chunk *find(const struct host_disk *disk, uint64_t index)
 {
     for (unsigned at = 0; at < CHUNKS && at < disk->requested; at++) {
         const struct chunk *chunk = &disk->chunks[at];
-        if (chunk->from == index * disk->chunk_bytes && chunk->wanted_bytes == disk->chunk_bytes) {
+        if (chunk->from == index * CHUNK_BYTES && chunk->wanted_bytes == CHUNK_BYTES) {
             return chunk;
         }
     }
@@ -127,17 +113,16 @@ static const struct chunk *find(const struct host_disk *disk, uint64_t index)
 static const struct chunk *find_or_request(struct host_disk *disk, uint64_t index)
 {
     const struct chunk *chunk = find(disk, index);
-    return chunk != NULL ? chunk : request(disk, index * disk->chunk_bytes, disk->chunk_bytes);
+    return chunk != NULL ? chunk : request(disk, index * CHUNK_BYTES, CHUNK_BYTES);
 }
 
 static bool read_ahead(struct host_disk *disk, uint64_t index)
 {
-    unsigned depth = disk->binary ? 1 : OWNER_REQUESTS_MAX;
+    unsigned depth = 1;
     while (depth < OWNER_REQUESTS_MAX && depth <= index && find(disk, index - depth) != NULL) {
         depth++;
     }
-    for (uint64_t at = index; at < index + depth && at * disk->chunk_bytes < disk->disk_bytes;
-         at++) {
+    for (uint64_t at = index; at < index + depth && at * CHUNK_BYTES < disk->disk_bytes; at++) {
         if (find_or_request(disk, at) == NULL) {
             return false;
         }
@@ -162,14 +147,14 @@ static uint64_t extend_run(struct host_disk *disk, uint64_t offset, size_t bytes
 /* `exact_bytes`: request no more blocks than these need; 0: whole chunks. */
 static const struct chunk *fetch(struct host_disk *disk, uint64_t offset, size_t exact_bytes)
 {
-    const uint64_t index = offset / disk->chunk_bytes;
+    const uint64_t index = offset / CHUNK_BYTES;
     const struct chunk *chunk = find(disk, index);
-    if (exact_bytes == 0 || !disk->binary) {
+    if (exact_bytes == 0) {
         chunk = read_ahead(disk, index) ? find_or_request(disk, index) : NULL;
     } else if (chunk == NULL) {
         const size_t bytes = (exact_bytes + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
-        chunk = request(disk, offset - offset % BLOCK_BYTES,
-                        bytes < disk->chunk_bytes ? bytes : disk->chunk_bytes);
+        chunk =
+            request(disk, offset - offset % BLOCK_BYTES, bytes < CHUNK_BYTES ? bytes : CHUNK_BYTES);
     }
     chunk = await(disk, chunk);
     if (chunk != NULL && offset - chunk->from >= chunk->bytes) {
@@ -184,7 +169,7 @@ static const struct chunk *fetch_or_reconnect(struct host_disk *disk, uint64_t o
                                               size_t exact_bytes)
 {
     const struct chunk *chunk = NULL;
-    if (disk->chunk_bytes != 0 && owner_client_is_connected(disk->client)) {
+    if (owner_client_is_connected(disk->client)) {
         chunk = fetch(disk, offset, exact_bytes);
         if (chunk != NULL || owner_client_failure(disk->client) != STATUS_CLOSED) {
             return chunk;

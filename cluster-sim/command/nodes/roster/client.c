@@ -276,8 +276,8 @@ enum outcome roster_client_update_members(struct cluster *cluster)
 
 /* --- Preconditions --- */
 
-/* `upgrade --finalize` needs all nodes, so the leader finalizes by itself if a roster replaces or
- * removes a dead one. A kernel on trial may fall back to one that cannot read the disk then. */
+/* Only the previous release can be unfinalized. `upgrade` needs all nodes, so its leader finalizes
+ * if a roster replaces or removes a dead one, unless a kernel on trial may still fall back. */
 static bool leader_may_finalize(const struct cluster *cluster, const struct cluster_status *status)
 {
     FOR_EACH_NODE (node, cluster->members) {
@@ -295,12 +295,6 @@ static const char *find_obstacle(const struct cluster *cluster, const struct clu
     if (status->leader == 0) {
         return "no leader with a quorum answers; `status` says what to do";
     }
-    FOR_EACH_NODE (node, cluster->members) {
-        if (cluster->generation == 0 && status->nodes[node].answered &&
-            !status->nodes[node].roster.is_known) {
-            return "a node runs a release before 0.14; run `upgrade` first";
-        }
-    }
     if (leader->roster.generation > cluster->generation) {
         return "the directory could not get the leader's later roster; after a `recover` in "
                "another copy of it, use that one; otherwise try again";
@@ -314,18 +308,6 @@ const char *roster_client_obstacle(const struct cluster *cluster,
                                    const struct cluster_status *status)
 {
     return find_obstacle(cluster, status, false);
-}
-
-node_set roster_client_old_agents(const struct cluster *cluster,
-                                  const struct cluster_status *status)
-{
-    node_set old = 0;
-    FOR_EACH_NODE (node, placement_of(cluster)->has_agents ? cluster->members : 0) {
-        if (!status->nodes[node].host_silent && ask(node, "agent settings") == STATUS_INVALID) {
-            old |= node_set_of(node);
-        }
-    }
-    return old;
 }
 
 /* DIR's roster may have come from an unauthenticated agent. Sign nothing on top of a forged one. */
@@ -383,14 +365,6 @@ enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status 
     const char *obstacle = find_obstacle(cluster, status, leader_may_finalize(cluster, status));
     if (obstacle != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s refused: %s; nothing was changed", verb, obstacle);
-    }
-    const node_set old = roster_client_old_agents(cluster, status);
-    FOR_EACH_NODE (node, old) {
-        progress(
-            "warning: the agent of node %u is older than release 0.14, so after this change "
-            "`deploy` and `recover` fail there; install this release on its host, then as root: "
-            "systemctl restart 'eidolon-*'",
-            node);
     }
     return roster_file_load(cluster, draft);
 }

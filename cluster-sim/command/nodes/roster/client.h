@@ -36,10 +36,6 @@ MUST_CHECK enum outcome roster_client_update_members(struct cluster *cluster);
 const char *roster_client_obstacle(const struct cluster *cluster,
                                    const struct cluster_status *status);
 
-/* The nodes whose agents answer, but know no rosters. */
-node_set roster_client_old_agents(const struct cluster *cluster,
-                                  const struct cluster_status *status);
-
 /* Prepare the command `verb`: claim the operation, refresh, await a leader, and decrypt the current
  * roster, or generation 0, into *draft. The caller wipes it. NO_QUORUM, FAILED: nothing changed. */
 MUST_CHECK enum outcome roster_client_begin(struct cluster *cluster, struct cluster_status *status,
