@@ -107,7 +107,7 @@ $(call unit_test,$(addprefix status_,advice behind conditions leaders storage), 
 	base/file))
 $(call unit_test,status_conditions status_storage, \
 	$(call in_command,base/json base/timestamp base/names base/outcome),-ljansson)
-$(call unit_test,status_storage,$(call in_command,status/status_storage))
+$(call unit_test,status_storage,$(call in_command,nodes/status/answer status/status_storage))
 $(call unit_test,status_conditions, \
 	$(call in_command,status/status_conditions state/host_space state/node_identity))
 $(call unit_test,status_advice, \

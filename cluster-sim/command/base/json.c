@@ -96,14 +96,3 @@ void json_print_document(json_t *object)
     json_print(document);
     putchar('\n');
 }
-
-void json_quoted(const char *text)
-{
-    json_print(json_text(text, true));
-}
-
-void json_field(const char *key, json_t *value)
-{
-    printf(",\"%s\":", key);
-    json_print(value);
-}

@@ -25,11 +25,4 @@ json_t *json_append_object(json_t *array);
 /* Print a command's whole output: the schema's version, then the members of `object` (taken). */
 void json_print_document(json_t *object);
 
-/* For status_print.c, which streams its objects: a string; a comma and one more member. */
-void json_quoted(const char *text);
-void json_field(const char *key, json_t *value);
-#define json_string_field(key, text, known) json_field(key, json_text(text, known))
-#define json_number_field(key, number, known) json_field(key, json_unsigned(number, known))
-#define json_time_field(key, time_ms, known) json_field(key, json_time(time_ms, known))
-
 #endif

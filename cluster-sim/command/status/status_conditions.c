@@ -225,8 +225,7 @@ void status_conditions_print(const struct cluster *cluster, const struct cluster
     }
 }
 
-void status_conditions_print_json(const struct cluster *cluster,
-                                  const struct cluster_status *status)
+json_t *status_conditions_json(const struct cluster *cluster, const struct cluster_status *status)
 {
     json_t *conditions = json_array();
     for (enum condition_kind kind = 0; kind < CONDITION_KINDS; kind++) {
@@ -243,5 +242,5 @@ void status_conditions_print_json(const struct cluster *cluster,
             json_append(conditions, object);
         }
     }
-    json_field("conditions", conditions);
+    return conditions;
 }

@@ -3,6 +3,8 @@
 #ifndef EIDOLON_COMMAND_STATUS_CONDITIONS_H
 #define EIDOLON_COMMAND_STATUS_CONDITIONS_H
 
+#include <jansson.h>
+
 #include "cluster-sim/command/nodes/status/status.h"
 
 /* Complete each node's `conditions`, and degrade the cluster if one of them does that. Only
@@ -12,9 +14,8 @@ void status_conditions_judge(struct cluster_status *status);
 /* What is wrong and what to do, as further lines of status_advise. */
 void status_conditions_print(const struct cluster *cluster, const struct cluster_status *status);
 
-/* The member `conditions` of the cluster's object. */
-void status_conditions_print_json(const struct cluster *cluster,
-                                  const struct cluster_status *status);
+/* The same as a new JSON array. */
+json_t *status_conditions_json(const struct cluster *cluster, const struct cluster_status *status);
 
 /* `text` with commands that the user can type: `eidolon`, DIR and NUMBER are filled in. Valid until
  * the next call. */

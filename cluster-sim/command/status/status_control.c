@@ -118,7 +118,7 @@ void status_print_control(const struct cluster *cluster, const struct node_statu
     }
 }
 
-void status_print_control_json(const struct node_status *host)
+json_t *status_control_json(const struct node_status *host)
 {
     struct task task;
     char session[WORD_BYTES];
@@ -142,5 +142,5 @@ void status_print_control_json(const struct node_status *host)
     json_put(control, "forced", json_unsigned(count(host, "forced"), true));
     json_put(control, "alarms", json_unsigned(count(host, "alarms"), true));
     json_put(control, "dropped", dropped);
-    json_print(control);
+    return control;
 }

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/json.h"
 #include "include/abi_cores.h"
 
 static unsigned setting_of(const struct node_status *node)
@@ -35,10 +34,7 @@ static void print_node(const struct cluster *cluster, unsigned node,
         return;
     }
     printf("cores: node %u has %u online", node, online);
-    if (!status_node_knows_cores(about)) {
-        printf(", as it runs release %s; run: %s upgrade %s\n", about->release, command_name(),
-               cluster->shown);
-    } else if (setting_of(about) != cores) {
+    if (setting_of(about) != cores) {
         printf(", as a change is unfinished; run: %s resize %s --cores %u\n", command_name(),
                cluster->shown, cluster_cores(cluster));
     } else if (online == cluster->member[node - 1].cores) {
@@ -86,17 +82,4 @@ void status_print_cores(const struct cluster *cluster, const struct cluster_stat
                command_name(), cluster->shown,
                2 * cores < ABI_CORES_MAX ? 2 * cores : ABI_CORES_MAX);
     }
-}
-
-void status_print_cores_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    const struct system_look *look = &status->system;
-    json_number_field("cores", status_cores_configured(cluster, status), true);
-    json_number_field("cpus", look->cpus, look->cpus != 0);
-    json_field("waits_for_cpu", look->cpus != 0 ? json_boolean(look->waits_for_cpu) : json_null());
-}
-
-void status_print_node_cores_json(const struct node_status *node)
-{
-    json_number_field("cores_online", status_cores_online(node), node->answered);
 }

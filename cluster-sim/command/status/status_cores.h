@@ -17,8 +17,4 @@ void status_print_cores(const struct cluster *cluster, const struct cluster_stat
 void status_print_core_differences(const struct cluster *cluster,
                                    const struct cluster_status *status);
 
-/* Members of the world's JSON object, and of a node's. */
-void status_print_cores_json(const struct cluster *cluster, const struct cluster_status *status);
-void status_print_node_cores_json(const struct node_status *node);
-
 #endif

@@ -3,15 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/json.h"
-
 /* All zeros if no node runs the world. */
 static const struct world_health *health_of(const struct cluster_status *status)
 {
     return &status->nodes[status->host].health;
 }
 
-static bool is_isolated(const struct world_health *health)
+bool status_is_isolated(const struct world_health *health)
 {
     return strcmp(health->isolation, "roots") == 0 || strcmp(health->isolation, "flush") == 0;
 }
@@ -19,7 +17,8 @@ static bool is_isolated(const struct world_health *health)
 void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_health *health = health_of(status);
-    if (status->host == 0 || strcmp(status->world_state, "running") != 0 || is_isolated(health)) {
+    if (status->host == 0 || strcmp(status->world_state, "running") != 0 ||
+        status_is_isolated(health)) {
         return;
     }
     if (strcmp(health->isolation, "off") == 0) {
@@ -44,21 +43,4 @@ void status_print_throttled(const struct cluster_status *status)
         printf("throttled: %s (pid %llu) writes faster than the cluster commits\n",
                health->throttled, (unsigned long long)health->throttled_pid);
     }
-}
-
-void status_print_health_json(const struct cluster_status *status)
-{
-    const struct world_health *health = health_of(status);
-    const bool is_known = health->isolation[0] != 0;
-    const char *isolation = strcmp(health->isolation, "off") == 0 ? "off" : "none";
-    json_string_field("isolation", is_isolated(health) ? "on" : isolation, status->host != 0);
-    json_string_field("isolation_method", health->isolation, is_isolated(health));
-    json_field("hangs",
-               is_known ? json_boolean(health->stalled_ms >= STATUS_HANGS_MS) : json_null());
-    json_string_field("exhausted", health->exhausted, is_known);
-    json_string_field("throttled", health->throttled, health->throttled_pid != 0);
-    json_number_field("throttled_pid", health->throttled_pid, health->throttled_pid != 0);
-    json_number_field("damaged_ms", health->damaged_ms, health->damaged_ms != 0);
-    json_number_field("objects_lost_ms", health->objects_lost_ms, health->objects_lost_ms != 0);
-    json_number_field("objects_restore_point", health->objects_point, health->objects_point != 0);
 }

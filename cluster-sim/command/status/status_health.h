@@ -8,11 +8,11 @@
 /* The world's own code has computed for so long without progress. The watchdog waits longer. */
 enum { STATUS_HANGS_MS = 2000 };
 
+bool status_is_isolated(const struct world_health *health);
+
 /* A line if programs are not isolated. */
 void status_print_isolation(const struct cluster *cluster, const struct cluster_status *status);
 /* A line if a program is throttled. */
 void status_print_throttled(const struct cluster_status *status);
-/* Further members of the world's object. */
-void status_print_health_json(const struct cluster_status *status);
 
 #endif

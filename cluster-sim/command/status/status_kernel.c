@@ -2,8 +2,6 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/base/json.h"
-
 void status_print_watchdogs(const struct cluster *cluster, const struct cluster_status *status)
 {
     unsigned count = 0;
@@ -19,21 +17,4 @@ void status_print_watchdogs(const struct cluster *cluster, const struct cluster_
     if (count > 0) {
         printf("\n");
     }
-}
-
-static const char *or_null(const char *text)
-{
-    return text[0] != 0 ? text : NULL;
-}
-
-void status_print_kernel_json(const struct node_kernel *kernel)
-{
-    json_field("kernel", kernel->hash[0] == 0
-                             ? json_null()
-                             : json_pack("{ss sb ss?}", "hash", kernel->hash, "trial",
-                                         kernel->is_trial, "failed", or_null(kernel->failed)));
-    json_field("watchdog", kernel->watchdog[0] == 0
-                               ? json_null()
-                               : json_pack("{ss ss?}", "state", kernel->watchdog, "device",
-                                           or_null(kernel->watchdog_device)));
 }

@@ -1,4 +1,4 @@
-/* What `status` shows of a bare-metal node's kernel and watchdog. */
+/* What `status` shows of a bare-metal node's watchdog. */
 #ifndef EIDOLON_COMMAND_STATUS_KERNEL_H
 #define EIDOLON_COMMAND_STATUS_KERNEL_H
 
@@ -6,8 +6,5 @@
 
 /* One line, unless no node reports on a watchdog. */
 void status_print_watchdogs(const struct cluster *cluster, const struct cluster_status *status);
-
-/* A node's members `kernel` and `watchdog`. */
-void status_print_kernel_json(const struct node_kernel *kernel);
 
 #endif

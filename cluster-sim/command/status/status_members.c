@@ -2,9 +2,7 @@
 
 #include <stdio.h>
 
-#include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/state/member_lines.h"
-#include "cluster-sim/command/state/placement.h"
+#include "include/roster.h"
 
 uint64_t status_generation(const struct cluster *cluster, const struct cluster_status *status)
 {
@@ -47,26 +45,4 @@ void status_print_members(const struct cluster *cluster, const struct cluster_st
     print_set("preferred as leader", with_lead(cluster, ROSTER_LEAD_PREFER));
     print_set("avoided as leader", with_lead(cluster, ROSTER_LEAD_AVOID));
     printf("\n");
-}
-
-void status_print_roster_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    const struct roster_report *newest = status_newest_roster(status);
-    const bool is_changing = status_is_changing(status) || cluster->leaving != 0;
-    printf(",\"roster\":{\"generation\":%llu",
-           (unsigned long long)status_generation(cluster, status));
-    json_number_field("keys", newest->keys, newest->is_known);
-    json_field("changing", status->leader != 0 ? json_boolean(is_changing) : json_null());
-    printf("}");
-}
-
-void status_print_member_json(const struct cluster *cluster, unsigned number,
-                              const struct node_status *node)
-{
-    const char *host = placement_host(cluster, number);
-    json_string_field("host", host != NULL ? host : "", host != NULL);
-    json_string_field("wanted", member_role_name(cluster, number), true);
-    json_field("spare", json_boolean(node->is_spare));
-    json_string_field("lead", member_lead_name(cluster, number), true);
-    json_number_field("generation", node->roster.generation, node->roster.is_known);
 }

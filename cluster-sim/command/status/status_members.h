@@ -10,9 +10,4 @@ uint64_t status_generation(const struct cluster *cluster, const struct cluster_s
 /* Prints nothing for a cluster without a roster. */
 void status_print_members(const struct cluster *cluster, const struct cluster_status *status);
 
-/* Fields of the top JSON object, and of a node's. */
-void status_print_roster_json(const struct cluster *cluster, const struct cluster_status *status);
-void status_print_member_json(const struct cluster *cluster, unsigned number,
-                              const struct node_status *node);
-
 #endif

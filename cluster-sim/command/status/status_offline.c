@@ -3,12 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/placement.h"
 
 /* A monitor's directory does not learn that the clone went online. */
-static unsigned reach_of(const struct cluster *cluster, const struct cluster_status *status)
+unsigned status_reach(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct node_status *leader = &status->nodes[status->host];
     if (!placement_of(cluster)->has_agents || status->host == 0 || !leader->answered) {
@@ -19,13 +18,8 @@ static unsigned reach_of(const struct cluster *cluster, const struct cluster_sta
 
 void status_print_offline(const struct cluster *cluster, const struct cluster_status *status)
 {
-    const char *line = offline_describe(reach_of(cluster, status), cluster->shown);
+    const char *line = offline_describe(status_reach(cluster, status), cluster->shown);
     if (line != NULL) {
         puts(line);
     }
-}
-
-void status_print_offline_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    json_string_field("network", hosts_reach_text(reach_of(cluster, status)), true);
 }

@@ -8,7 +8,7 @@
 /* A line for a clone. */
 void status_print_offline(const struct cluster *cluster, const struct cluster_status *status);
 
-/* The member `network` of the world's JSON object, for any cluster. */
-void status_print_offline_json(const struct cluster *cluster, const struct cluster_status *status);
+/* For hosts_reach_text. */
+unsigned status_reach(const struct cluster *cluster, const struct cluster_status *status);
 
 #endif

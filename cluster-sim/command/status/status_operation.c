@@ -41,7 +41,7 @@ void status_operation_print(const struct cluster_status *status)
     }
 }
 
-void status_operation_print_json(const struct cluster_status *status)
+json_t *status_operation_json(const struct cluster_status *status)
 {
     const struct agent_operation *record = &status->operation;
     const bool is_running = record->holder != 0;
@@ -53,12 +53,11 @@ void status_operation_print_json(const struct cluster_status *status)
     }
     if (!is_running && json_array_size(unfinished) == 0) {
         json_decref(unfinished);
-        json_field("operation", json_null());
-        return;
+        return json_null();
     }
     json_t *object = json_object();
     json_put(object, "running", json_text(record->verb, is_running));
     json_put(object, "machine", json_text(record->machine, is_running));
     json_put(object, "unfinished", unfinished);
-    json_field("operation", object);
+    return object;
 }

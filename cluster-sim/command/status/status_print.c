@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/json.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
@@ -10,6 +11,7 @@
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
+#include "cluster-sim/command/status/status_fields.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_offline.h"
 #include "cluster-sim/command/status/status_operation.h"
@@ -65,7 +67,6 @@ static const char *usual_release(const struct cluster *cluster, const struct clu
     return NULL;
 }
 
-/* Which release the nodes run; where they differ, what to do. A node that starts takes what most of the others run (kernel.h). */
 /* Nodes that were given a time server and have no time from it. */
 static void print_time(const struct cluster *cluster, const struct cluster_status *status)
 {
@@ -82,6 +83,7 @@ static void print_time(const struct cluster *cluster, const struct cluster_statu
     }
 }
 
+/* Which release the nodes run; where they differ, what to do. A node that starts takes what most of the others run (kernel.h). */
 static void print_releases(const struct cluster *cluster, const struct cluster_status *status)
 {
     const char *name = command_name(), *shown = cluster->shown;
@@ -114,6 +116,14 @@ static void print_releases(const struct cluster *cluster, const struct cluster_s
     printf("  or let all run %s, that of this command: %s upgrade %s\n", RELEASE_TEXT, name, shown);
 }
 
+static void print_old_release(const struct cluster *cluster, const struct cluster_status *status)
+{
+    if (release_find_old_nodes(cluster, status) != 0) {
+        printf("  with a node before " RELEASE_PREVIOUS_TEXT ", most commands are refused, and this "
+               "report may be incomplete; run: %s upgrade %s\n", command_name(), cluster->shown);
+    }
+}
+
 static void print_timers(const struct cluster *cluster, const struct cluster_status *status)
 {
     FOR_EACH_NODE (number, cluster->members) {
@@ -123,7 +133,7 @@ static void print_timers(const struct cluster *cluster, const struct cluster_sta
             printf("timers: node %u waits %llu ms for a silent leader, because %s\n", number,
                    (unsigned long long)node->election_timeout_ms,
                    is_late ? "heartbeats were late; look for a busy host or a slow link"
-                           : "another node is emulated, shares its host or runs an older release");
+                           : "another node is emulated or shares its host");
         }
     }
 }
@@ -143,16 +153,6 @@ static void print_accelerators(const struct cluster *cluster, const struct clust
     }
 }
 
-/* The world's address in text. Static. */
-static const char *world_address(const struct cluster *cluster)
-{
-    static char text[16];
-    uint8_t address[4];
-    cluster_world_address(cluster, address);
-    snprintf(text, sizeof text, "%u.%u.%u.%u", address[0], address[1], address[2], address[3]);
-    return text;
-}
-
 /* How to come to the prompt. */
 static void print_ways_in(const struct cluster *cluster, const struct cluster_status *status)
 {
@@ -160,7 +160,7 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
         printf("attach: %s attach %s   (or: nc 127.0.0.1 %u)\n", command_name(), cluster->shown, status->attach_port);
     }
     if (placement_of(cluster)->has_world_address && !monitor_is_here()) {
-        printf("ssh: %s ssh %s   (%s, port %d)\n", command_name(), cluster->shown, world_address(cluster), COMMAND_WORLD_SSH_PORT);
+        printf("ssh: %s ssh %s   (%s, port %d)\n", command_name(), cluster->shown, status_world_address(cluster), COMMAND_WORLD_SSH_PORT);
     } else if (status->ssh_port != 0 && status->background_alive) {
         printf("ssh: %s ssh %s   (port %u of 127.0.0.1)\n", command_name(), cluster->shown, status->ssh_port);
     }
@@ -201,6 +201,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     status_operation_print(status);
     status_print_members(cluster, status);
     print_releases(cluster, status);
+    print_old_release(cluster, status);
     print_accelerators(cluster, status);
     print_timers(cluster, status);
     status_print_watchdogs(cluster, status);
@@ -224,103 +225,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     status_conditions_print(cluster, status);
 }
 
-/* --- JSON --- */
-
-static void print_node_json(const struct cluster *cluster, unsigned number, const struct node_status *node)
-{
-    printf("{\"id\":%u", number);
-    json_number_field("pid", (uint64_t)node->pid, node->pid != 0 && !node_is_bare_metal(node));
-    json_string_field("state", node_state_name(node->state), true);
-    json_string_field("reason", node->reason, true);
-    json_string_field("role", node->role, node->answered);
-    json_number_field("term", node->term, node->answered);
-    json_number_field("commit_index", node->commit_index, node->answered);
-    json_string_field("incarnation", node->incarnation, node->answered);
-    json_number_field("boot", node->boot, node->answered);
-    json_string_field("disk", node->disk_state, node->answered);
-    json_string_field("disk_health", node->disk_health, node->disk_health[0] != 0);
-    json_number_field("behind_ms", node->behind_ms, node->behind_known);
-    json_string_field("time_source", node->time_source, node->time_source[0] != 0);
-    printf(",\"voter\":%s,\"majority\":%s", node->voter ? "true" : "false", node->majority ? "true" : "false");
-    json_string_field("last_words", node->last_words, node->answered);
-    json_string_field("release", node->release, node->answered);
-    json_string_field("accelerator", node->accelerator, node->accelerator[0] != 0);
-    json_number_field("election_timeout_ms", node->election_timeout_ms, node->timers_cause[0] != 0);
-    json_string_field("timers_cause", node->timers_cause, node->timers_cause[0] != 0);
-    status_print_member_json(cluster, number, node);
-    status_print_kernel_json(&node->kernel);
-    status_print_node_vlan_json(node);
-    status_print_node_cores_json(node);
-    status_past_print_node(&node->past, node->answered);
-    status_print_store_json(&node->store);
-    json_number_field("host_free_bytes", node->space.free_bytes, node->space.size_bytes != 0);
-    printf(",\"worlds\":[");
-    if (node->world_name[0] != 0 && node->answered) {
-        printf("{\"name\":");
-        json_quoted(node->world_name);
-        json_string_field("state", node->world_state, true);
-        json_number_field("epoch", node->world_epoch, true);
-        json_number_field("committed", node->world_committed, true);
-        json_number_field("resumed", node->world_resumed, true);
-        json_string_field("digest", node->world_digest, true);
-        printf("}");
-    }
-    printf("]}");
-}
-
-static void print_world_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    const struct node_status *host = &status->nodes[status->host];
-    printf("{\"name\":\"main\"");
-    json_number_field("host", status->host, status->host != 0);
-    json_number_field("epoch", host->world_epoch, status->host != 0);
-    json_string_field("state", status->world_state, true);
-    json_string_field("reason", status->world_reason, true);
-    json_number_field("memory_used", host->past.memory_used, host->past.memory_bytes != 0);
-    json_number_field("memory", host->past.memory_bytes, host->past.memory_bytes != 0);
-    status_print_copies_json(cluster, status);
-    json_string_field("address", world_address(cluster), true);
-    status_print_offline_json(cluster, status);
-    status_print_vlan_json(cluster, status);
-    status_print_cores_json(cluster, status);
-    json_string_field("program", cluster->world_program == BOOT_WORLD_LINUX ? "linux" : "python", true);
-    system_look_print_json(&status->system);
-    status_print_services_json(&status->system);
-    status_print_health_json(status);
-    char attach[32];
-    snprintf(attach, sizeof attach, "127.0.0.1:%u", status->attach_port);
-    json_string_field("attach", attach, status->attach_port != 0);
-    if (placement_of(cluster)->has_world_address) {
-        snprintf(attach, sizeof attach, "%s:%d", world_address(cluster), COMMAND_WORLD_SSH_PORT);
-    } else {
-        snprintf(attach, sizeof attach, "127.0.0.1:%u", status->ssh_port);
-    }
-    json_string_field("ssh", attach,
-                      status->ssh_port != 0 || placement_of(cluster)->has_world_address);
-    if (status->host != 0 && host->answered && strcmp(host->release, RELEASE_TEXT_FIRST) != 0) {
-        printf(",\"control\":");
-        status_print_control_json(host);
-    } else {
-        json_string_field("control", "", false); /* nobody knows, or the node cannot tell */
-    }
-    printf("}");
-}
-
 void status_print_json(const struct cluster *cluster, const struct cluster_status *status)
 {
-    printf("{\"schema\":1,\"state\":\"%s\",\"switch\":\"%s\"", cluster_state_name(status->state), status->background_alive ? "up" : "down");
-    json_string_field("faults", status->faults, true);
-    printf(",\"nodes\":[");
-    FOR_EACH_NODE (node, status->only == 0 ? cluster->members : node_set_of(status->only)) {
-        printf("%s", node > cluster_first_node(cluster) && status->only == 0 ? "," : "");
-        print_node_json(cluster, node, &status->nodes[node]);
-    }
-    printf("],\"worlds\":[");
-    print_world_json(cluster, status);
-    printf("]");
-    status_print_roster_json(cluster, status);
-    status_past_print(status);
-    status_operation_print_json(status);
-    status_conditions_print_json(cluster, status);
-    printf("}\n");
+    json_print_document(status_fields_to_json(status_cluster_fields(cluster, status)));
 }

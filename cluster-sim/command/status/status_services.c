@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/state/cluster.h"
 
 void status_print_services(const struct cluster *cluster, const struct system_look *look)
@@ -26,16 +25,4 @@ void status_print_services(const struct cluster *cluster, const struct system_lo
     }
     printf("\n  to see why: %s log %s --service %s\n", command_name(), cluster->shown,
            look->failed[0]);
-}
-
-void status_print_services_json(const struct system_look *look)
-{
-    json_number_field("boots", look->boots, look->boots != 0);
-    json_string_field("boot_state", look->boot_state, look->boots != 0);
-    json_string_field("service_manager", look->manager, look->boots != 0);
-    json_t *failed = look->failures == FAILURES_REPORTED ? json_array() : json_null();
-    for (unsigned i = 0; json_is_array(failed) && i < look->failed_named; i++) {
-        json_append(failed, json_text(look->failed[i], true));
-    }
-    json_field("failed_services", failed);
 }

@@ -6,7 +6,5 @@
 
 /* Print as text; nothing if there is no fault. */
 void status_print_services(const struct cluster *cluster, const struct system_look *look);
-/* Print members of the world's JSON object. */
-void status_print_services_json(const struct system_look *look);
 
 #endif

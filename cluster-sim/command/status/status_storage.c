@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/amount.h"
-#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "replicate/node/disk/watch.h"
 
@@ -89,33 +88,4 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
         }
         printf("\n");
     }
-}
-
-void status_print_store_json(const struct node_store *store)
-{
-    uint64_t left_ms = 0;
-    const bool has_estimate = status_store_left_ms(store, &left_ms);
-    json_number_field("cache_bytes", store->cache_bytes, store->has_paging);
-    json_number_field("resident_bytes", store->resident_bytes, store->has_paging);
-    json_number_field("unsaved_bytes", store->unsaved_bytes, store->has_paging);
-    json_number_field("misses", store->misses, store->has_paging);
-    json_number_field("misses_per_s", store->misses_per_s, store->has_paging);
-    json_number_field("waiting_percent", store->waiting_percent, store->has_paging);
-    json_time_field("last_scrub", store->scrubbed_ms, store->scrubbed_ms != 0);
-    json_number_field("repaired_blocks", store->repaired, store->has_store);
-    json_number_field("lost_blocks", store->lost, store->has_store);
-    json_number_field("damaged_blocks", store->damaged, store->has_store);
-    json_number_field("catchup_done_bytes", store->catchup_done * ABI_PAGE_BYTES,
-                      store->catchup_left > 0);
-    json_number_field("catchup_left_bytes", store->catchup_left * ABI_PAGE_BYTES,
-                      store->catchup_left > 0);
-    json_number_field("catchup_left_ms", left_ms, has_estimate);
-}
-
-void status_print_copies_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    const struct world_copies copies = status_store_copies(cluster, status);
-    json_number_field("copies", copies.count, copies.known);
-    json_number_field("copies_short_ms", copies.short_ms, copies.known);
-    json_number_field("copies_left_ms", copies.left_ms, copies.left_known);
 }

@@ -6,8 +6,4 @@
 
 void status_print_storage(const struct cluster *cluster, const struct cluster_status *status);
 
-/* Members of a node's object, and of the world's. */
-void status_print_store_json(const struct node_store *store);
-void status_print_copies_json(const struct cluster *cluster, const struct cluster_status *status);
-
 #endif

@@ -3,26 +3,24 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/state/monitor.h"
 
-static const char *setting_of_node(const struct node_status *node)
+const char *status_vlan_of_node(const struct node_status *node)
 {
     return node->answered && node->vlan[0] != 0 ? node->vlan : "none";
 }
 
-static const char *setting_of_world(const struct cluster *cluster,
-                                    const struct cluster_status *status)
+const char *status_vlan_of_world(const struct cluster *cluster, const struct cluster_status *status)
 {
     static char text[VLAN_TEXT_BYTES];
     const struct node_status *leader = &status->nodes[status->host];
-    return status->host != 0 && leader->answered ? setting_of_node(leader)
+    return status->host != 0 && leader->answered ? status_vlan_of_node(leader)
                                                  : hosts_vlan_text(&cluster->hosts, text);
 }
 
 void status_print_vlan(const struct cluster *cluster, const struct cluster_status *status)
 {
-    const char *setting = setting_of_world(cluster, status);
+    const char *setting = status_vlan_of_world(cluster, status);
     if (strcmp(setting, "none") != 0) {
         printf("vlan: %s", setting);
         if (status->system.state != SYSTEM_UNKNOWN && !status->system.supports_vlan) {
@@ -38,26 +36,11 @@ void status_print_vlan(const struct cluster *cluster, const struct cluster_statu
                stored, command_name(), cluster->shown);
     }
     FOR_EACH_NODE (node, cluster->members) {
-        const char *its = setting_of_node(&status->nodes[node]);
+        const char *its = status_vlan_of_node(&status->nodes[node]);
         if (status->nodes[node].answered && strcmp(its, setting) != 0) {
             printf("vlan: node %u has %s, so a failover would change it; set it again: %s vlan %s "
                    "SETTING\n",
                    node, its, command_name(), cluster->shown);
         }
     }
-}
-
-static void print_json(const char *setting)
-{
-    json_string_field("vlan", setting, strcmp(setting, "none") != 0);
-}
-
-void status_print_vlan_json(const struct cluster *cluster, const struct cluster_status *status)
-{
-    print_json(setting_of_world(cluster, status));
-}
-
-void status_print_node_vlan_json(const struct node_status *node)
-{
-    print_json(setting_of_node(node));
 }

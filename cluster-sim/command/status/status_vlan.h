@@ -7,8 +7,9 @@
 /* Also names nodes that have another setting, and a world that cannot use it. */
 void status_print_vlan(const struct cluster *cluster, const struct cluster_status *status);
 
-/* The member `vlan` of the world's JSON object, and of a node's. */
-void status_print_vlan_json(const struct cluster *cluster, const struct cluster_status *status);
-void status_print_node_vlan_json(const struct node_status *node);
+/* As hosts_vlan_text; the world's is valid until the next call. */
+const char *status_vlan_of_node(const struct node_status *node);
+const char *status_vlan_of_world(const struct cluster *cluster,
+                                 const struct cluster_status *status);
 
 #endif

@@ -52,7 +52,6 @@ class Real(Scenario):
 class Told(FakeTestCase):
     def status(self, *notices):
         cluster = self.fake_cluster()
-        self.assertIsNone(cluster.status()["worlds"][0]["control"], "release 0.1 does not tell")
         self.set_status(cluster, 1, notices=notices, release="0.2.0")
         shown = cluster.try_command("status")
         self.assertEqual(shown.returncode, OK, "it judges the cluster alone")

@@ -40,11 +40,16 @@ static const char *printed(void (*print)(const struct cluster *, const struct cl
     return text;
 }
 
+static void print_json(const struct cluster *of, const struct cluster_status *collected)
+{
+    json_print(status_conditions_json(of, collected));
+}
+
 static void test_conditions_healthy_cluster_has_none(void **state)
 {
     (void)state;
     assert_string_equal(printed(status_conditions_print), "");
-    assert_string_equal(printed(status_conditions_print_json), ",\"conditions\":[]");
+    assert_string_equal(printed(print_json), "[]");
     assert_int_equal(status.state, CLUSTER_OK);
 }
 
@@ -55,7 +60,7 @@ static void test_conditions_warning_leaves_the_cluster_ok(void **state)
     assert_string_equal(printed(status_conditions_print),
                         "warnings:\n  \"a\"\n    see why: eidolon log d --service NAME\n");
     assert_non_null(
-        strstr(printed(status_conditions_print_json),
+        strstr(printed(print_json),
                "[{\"kind\":\"crash-loop\",\"node\":2,\"degrades\":false,\"text\":\"\\\"a\\\"\","));
     assert_int_equal(status.state, CLUSTER_OK);
 }

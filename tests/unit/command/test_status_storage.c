@@ -34,7 +34,7 @@ static const char *printed(void)
     return text;
 }
 
-static void test_status_storage_healthy_nodes_of_an_older_release_add_nothing(void **state)
+static void test_status_storage_nodes_that_report_no_store_add_nothing(void **state)
 {
     (void)state;
     begin();
@@ -47,8 +47,8 @@ static void test_status_storage_advises_memory_only_if_a_larger_world_waits(void
     (void)state;
     begin();
     host->past = (struct node_past){.memory_used = 83ull << 29, .memory_bytes = 200ull << 30};
-    status_store_take(
-        &host->store,
+    status_take_answer(
+        host,
         "paging cache 130000000 resident 123731968 misses 7 misses_per_s 12 waiting_percent 24");
     assert_string_equal(printed(),
                         "size: 41.5 GiB of 200 GiB used, 118 MiB in memory, 12 misses a second\n");
@@ -67,8 +67,7 @@ static void test_status_storage_missing_copy_has_an_end_only_while_it_is_made(vo
     status.nodes[1].peers[2] = (struct node_peer){.silent_ms = 90000};
     assert_string_equal(printed(), "copies: 2 of 3, for at least 90 s now\n");
     begin();
-    status_store_take(&node->store,
-                      "store catchup_done 262144 catchup_left 786432 catchup_ms 3600000");
+    status_take_answer(node, "store catchup_done 262144 catchup_left 786432 catchup_ms 3600000");
     assert_non_null(strstr(printed(), "2 of 3, for at least 60 min now; all again in about 3 h\n"));
     status_store_explain(&node->store, node->reason, sizeof node->reason);
     assert_non_null(strstr(node->reason, "(1 GiB of 4 GiB, about 3 h left)"));
@@ -77,7 +76,7 @@ static void test_status_storage_missing_copy_has_an_end_only_while_it_is_made(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_status_storage_healthy_nodes_of_an_older_release_add_nothing),
+        cmocka_unit_test(test_status_storage_nodes_that_report_no_store_add_nothing),
         cmocka_unit_test(test_status_storage_advises_memory_only_if_a_larger_world_waits),
         cmocka_unit_test(test_status_storage_missing_copy_has_an_end_only_while_it_is_made),
     };

@@ -12,7 +12,7 @@ struct cluster_status;
 
 /* Times of day are in ms since 1970; 0: never, or not known. */
 struct node_past {
-    bool reported; /* its release reports these values */
+    bool reported; /* the node has sent the line `past` */
     uint64_t up_since_ms;
     uint64_t takeovers;
     uint64_t takeover_ms; /* time of the last failover to this node */
@@ -28,18 +28,8 @@ struct node_past {
     unsigned cold_point;      /* the old world of an unfinished cold reboot; 0: none */
 };
 
-/* Parse a line of a node's `status` (include/management.h). Unrelated lines are ignored. */
-void status_past_take(struct node_past *past, const char *line);
-
 /* The node that became leader in the last known failover; 0: none. */
 unsigned status_past_last(const struct cluster_status *status);
-
-/* The seconds since `time_ms`, by this machine's clock; 0 for a time in the future. */
-uint64_t status_past_age_s(uint64_t time_ms);
-
-/* Print members of the node's JSON object, and of the cluster's. */
-void status_past_print_node(const struct node_past *past, bool answered);
-void status_past_print(const struct cluster_status *status);
 
 /* Get the time of the last backup recorded for `node`; set it to now. Local clusters use their
  * first node. */

@@ -68,7 +68,7 @@ struct world_notice {                        /* struct abi_notice, as its node t
 };
 
 struct world_health {                        /* include/management.h, `health` */
-    char isolation[STATUS_WORD_BYTES];       /* empty: an older release, or it does not run the world */
+    char isolation[STATUS_WORD_BYTES];       /* empty: it does not run the world */
     uint64_t stalled_ms, damaged_ms;
     char exhausted[STATUS_REASON_BYTES];     /* empty: nothing */
     uint64_t objects_lost_ms, objects_point; /* objects/session/notices.h; 0: none */
@@ -110,8 +110,8 @@ struct node_status {
     char release[STATUS_WORD_BYTES];
     bool can_finalize, is_finalized;         /* include/management.h, `formats` */
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
-    char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing, or an older release */
-    uint64_t cpu_features;                   /* of that line; 0: an older release */
+    char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing */
+    uint64_t cpu_features;                   /* of that line */
     char missing_features[STATUS_REASON_BYTES]; /* the same, `features` */
     char role[STATUS_WORD_BYTES];
     uint64_t term;
@@ -133,10 +133,10 @@ struct node_status {
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];
-    char disk_health[STATUS_WORD_BYTES];     /* include/management.h; empty: a release that does not say it */
+    char disk_health[STATUS_WORD_BYTES];     /* include/management.h; empty: its disk is not ok */
     uint64_t disk_takes_us;
     uint64_t disk_others_us;
-    bool tells_behind;                       /* include/management.h, `behind`; no: an older release */
+    bool tells_behind;                       /* include/management.h, `behind`; no: its disk is not ok */
     uint64_t own_behind_ms, disk_behind_ms;
     char start[STATUS_WORD_BYTES];
     uint64_t start_done, start_all;
@@ -243,9 +243,6 @@ bool status_lacks_address(const struct cluster_status *status);
 /* Does the world wait for a block that no disk can read? The state is then NO_QUORUM, as nothing
  * can be committed, although there is a leader. */
 bool status_is_blocked(const struct cluster_status *status);
-
-/* Does any node report that it is finalized? */
-bool status_is_finalized(const struct cluster *cluster, const struct cluster_status *status);
 
 /* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
 static inline bool status_needs_new_world(const struct cluster *cluster,

@@ -1,50 +1,9 @@
 #include "cluster-sim/command/nodes/status/store.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/nodes/status/status.h"
-
-/* The number after `key`; 0 if there is none. */
-static uint64_t number_of(const char *line, const char *key)
-{
-    const size_t bytes = strlen(key);
-    for (const char *at = strchr(line, ' '); at != NULL; at = strchr(at, ' ')) {
-        at++;
-        if (strncmp(at, key, bytes) == 0 && at[bytes] == ' ') {
-            const uint64_t number = strtoull(at + bytes + 1, NULL, 10);
-            return number <= INT64_MAX ? number : 0;
-        }
-    }
-    return 0;
-}
-
-void status_store_take(struct node_store *store, const char *line)
-{
-    if (strncmp(line, "paging ", 7) == 0) {
-        store->has_paging = true;
-        store->cache_bytes = number_of(line, "cache");
-        store->resident_bytes = number_of(line, "resident");
-        store->unsaved_bytes = number_of(line, "unsaved");
-        store->misses = number_of(line, "misses");
-        store->misses_per_s = number_of(line, "misses_per_s");
-        store->waited_ms = number_of(line, "waited_ms");
-        store->waiting_percent = number_of(line, "waiting_percent");
-    } else if (strncmp(line, "store ", 6) == 0) {
-        store->has_store = true;
-        store->scrubbed_ms = number_of(line, "scrubbed_ms");
-        store->scrubbing = number_of(line, "scrubbing");
-        store->scrub_done = number_of(line, "scrub_done");
-        store->scrub_blocks = number_of(line, "scrub_blocks");
-        store->repaired = number_of(line, "repaired");
-        store->lost = number_of(line, "lost");
-        store->damaged = number_of(line, strstr(line, " damaged ") != NULL ? "damaged" : "lost");
-        store->catchup_done = number_of(line, "catchup_done");
-        store->catchup_left = number_of(line, "catchup_left");
-        store->catchup_ms = number_of(line, "catchup_ms");
-    }
-}
 
 bool status_store_left_ms(const struct node_store *store, uint64_t *left_ms)
 {

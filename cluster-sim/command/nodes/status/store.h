@@ -10,17 +10,14 @@
 struct cluster_status;
 
 struct node_store {
-    bool has_paging, has_store; /* it has sent these lines: release 0.7 or later */
+    bool has_paging, has_store; /* it has sent these lines */
     uint64_t cache_bytes, resident_bytes, unsaved_bytes;
     uint64_t misses, misses_per_s, waited_ms, waiting_percent;
     uint64_t scrubbed_ms; /* since 1970; 0: never */
     uint64_t scrubbing, scrub_done, scrub_blocks, repaired, lost;
-    uint64_t damaged; /* blocks that are lost now; from releases up to 0.8, all since the boot */
+    uint64_t damaged; /* blocks that are lost now */
     uint64_t catchup_done, catchup_left, catchup_ms;
 };
-
-/* Take a line of a node's answer; other lines and unknown fields are ignored. */
-void status_store_take(struct node_store *store, const char *line);
 
 /* The time that its catch-up still takes. False: none is under way, or it is too early to say. */
 MUST_CHECK bool status_store_left_ms(const struct node_store *store, uint64_t *left_ms);

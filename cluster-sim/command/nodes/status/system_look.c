@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 
@@ -169,22 +168,4 @@ void system_look_print(const struct system_look *look)
     if (look->processes > look->count) {
         printf("  and %u smaller ones\n", look->processes - look->count);
     }
-}
-
-void system_look_print_json(const struct system_look *look)
-{
-    json_string_field("system", look->state == SYSTEM_THERE ? "there" : "missing",
-                      look->state != SYSTEM_UNKNOWN);
-    json_number_field("memory_files", look->files_bytes, look->memory_reported);
-    json_number_field("memory_programs", look->programs_bytes, look->memory_reported);
-    json_number_field("memory_own", look->own_bytes, look->memory_reported);
-    json_number_field("memory_free", look->free_bytes, look->memory_reported);
-    json_t *processes = json_array();
-    for (unsigned i = 0; i < look->count; i++) {
-        json_t *process = json_append_object(processes);
-        json_put(process, "id", json_integer(look->programs[i].id));
-        json_put(process, "name", json_text(look->programs[i].name, true));
-        json_put(process, "memory", json_unsigned(look->programs[i].bytes, true));
-    }
-    json_field("processes", processes);
 }

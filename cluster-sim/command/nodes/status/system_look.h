@@ -67,8 +67,7 @@ void system_look_take_line(struct system_look *look, const char *line);
 /* Warn on standard error if the world runs code whose /dev/urandom is broken. */
 void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
-/* Print as text, or as members of the world's JSON object. */
+/* Print the use of memory. */
 void system_look_print(const struct system_look *look);
-void system_look_print_json(const struct system_look *look);
 
 #endif
