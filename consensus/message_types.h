@@ -1,4 +1,5 @@
-/* Who owns which type of peers' messages (consensus/peers.h gives 0..127 to its users). Numbers are part of the protocol. */
+/* Who owns which type of peers' messages (consensus/peers.h gives 0..127 to its users). Numbers are part of the protocol.
+ * 66 is retired. */
 #ifndef EIDOLON_CONSENSUS_MESSAGE_TYPES_H
 #define EIDOLON_CONSENSUS_MESSAGE_TYPES_H
 
@@ -9,36 +10,34 @@ enum {
     CATCHUP_MESSAGE_FIRST = 32, /* lane 1: manifests and pages (replicate/catchup/catchup.h) */
     CATCHUP_MESSAGE_LAST = 63,
     NODE_MESSAGE_RESUMED = 64,  /* lane 0: the sender has resumed the world; tells a planned move's source that it has ended */
-    /* lane 0, to the leader: a struct node_contradiction (replicate/node/node_agreement.h). Leaders
-     * up to release 0.14.2 may answer with ALONE, which has no content and is ignored. */
+    /* lane 0, to the leader: a struct node_contradiction (replicate/node/node_agreement.h). */
     NODE_MESSAGE_CONTRADICTION = 65,
-    NODE_MESSAGE_ALONE = 66,
     /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/node_probe.c); a body is only there to be carried. */
     NODE_MESSAGE_PROBE = 67,
     NODE_MESSAGE_PROBE_ANSWER = 68,
-    /* lane 0, with CAPABILITY_DISK_HEALTH: what the sender's disk takes (replicate/node/disk/health.c). */
+    /* lane 0: what the sender's disk takes (replicate/node/disk/health.c). */
     NODE_MESSAGE_DISK_HEALTH = 69,
     /* lane 0: a struct clock_note (replicate/world/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
-    /* lane 0, with CAPABILITY_MOMENTS: a struct keeper_report (replicate/node/keeper/keeper.h). */
+    /* lane 0: a struct keeper_report (replicate/node/keeper/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,
-    /* lane 1, with CAPABILITY_PAGING: the request for a damaged page, and its answer
+    /* lane 1: the request for a damaged page, and its answer
      * (replicate/node/repair.h); the pages that the leader's world keeps reading. */
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,
-    /* lane 0, with CAPABILITY_DIGESTS: struct digest_message (replicate/node/node_agreement.h). */
+    /* lane 0: struct digest_message (replicate/node/node_agreement.h). */
     NODE_MESSAGE_DIGEST = 75,
-    /* lane 0, with CAPABILITY_FRAMES: a struct unseen_frame (replicate/world/world_frames.h). */
+    /* lane 0: a struct unseen_frame (replicate/world/world_frames.h). */
     NODE_MESSAGE_FRAME = 76,
-    /* lane 0, with CAPABILITY_FEATURES: the sender's processor (replicate/node/node_features.h). */
+    /* lane 0: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,
-    /* lane 0, with CAPABILITY_LINK_REPORTS: a struct link_report (replicate/node/node_links.h). */
+    /* lane 0: a struct link_report (replicate/node/node_links.h). */
     NODE_MESSAGE_LINK_REPORT = 84,
     NODE_MESSAGE_LINK_ECHO = 85,
-    /* lane 0, with CAPABILITY_OUTAGES: a time, 8 bytes (replicate/node/node_outage.h). */
+    /* lane 0: a time, 8 bytes (replicate/node/node_outage.h). */
     NODE_MESSAGE_AVAILABLE = 90,
-    /* both lanes, with CAPABILITY_ROSTER: the sender's roster (replicate/node/roster/roster.h). */
+    /* both lanes: the sender's roster (replicate/node/roster/roster.h). */
     NODE_MESSAGE_ROSTER = 96,
 };
 

@@ -30,6 +30,7 @@
 #include "include/hash64.h"
 #include "include/machine_log.h"
 #include "include/node_set.h"
+#include "include/release.h"
 
 static_assert(sizeof(struct peers_hello) == CHANNEL_HELLO_BYTES, "a hello fits the handshake");
 static_assert(MACHINE_LANES == 2, "each lane has its timing");
@@ -294,6 +295,8 @@ static const char *reason_words(enum peers_reason reason)
         return "not now";
     case PEERS_REASON_REPAIR:
         return "it awaits a repair, and a majority without it will give it everything again";
+    case PEERS_REASON_TOO_OLD:
+        return "its release is older than " RELEASE_PREVIOUS_TEXT "; run `eidolon upgrade`";
     }
     return "no reason";
 }
@@ -305,12 +308,10 @@ static bool hello_is_valid(const struct peers_hello *hello, unsigned peer)
 
 static void lane_refuse(struct peers *peers, struct lane *lane, enum peers_reason reason)
 {
-    if (reason < PEERS_REASON_STALE || reason > PEERS_REASON_MAX) {
-        reason = PEERS_REASON_NOT_NOW;
-    }
-    uint8_t told = (uint8_t)reason;
+    const bool is_on_wire = reason >= PEERS_REASON_STALE && reason <= PEERS_REASON_MAX;
+    uint8_t told = (uint8_t)(is_on_wire ? reason : PEERS_REASON_NOT_NOW);
     peers->counters.hellos_refused++;
-    say(peers, LOG_INFO, lane, "hello not accepted: %s", reason_words(reason));
+    say(peers, is_on_wire ? LOG_INFO : LOG_WARNING, lane, "hello not accepted: %s", reason_words(reason));
     lane->state = LANE_REFUSING;
     lane->ends_ns = now_of(peers) + PEERS_REFUSAL_MS * 1000000ull;
     enum status status = lane_send(peers, lane, TYPE_REFUSED, &told, sizeof told, NULL, 0, 0);

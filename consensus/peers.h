@@ -61,6 +61,7 @@ enum peers_reason {
     PEERS_REASON_NOT_NOW = 3,  /* try again later */
     PEERS_REASON_REPAIR = 4,   /* you await a repair, and we are a majority without you: come back under a new incarnation */
     PEERS_REASON_MAX = 4,
+    PEERS_REASON_TOO_OLD = 256, /* its release. Only logged: it is told NOT_NOW, on which no release acts */
 };
 
 struct peers_message {

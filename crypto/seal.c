@@ -242,7 +242,7 @@ static uint64_t superblock_checksum_of(const struct disk_superblock *superblock)
 void seal_superblock(const struct seal_keys *keys, struct disk_superblock *superblock)
 {
     superblock->magic = DISK_MAGIC;
-    superblock->version = disk_version_like(superblock, disk_has_table(superblock));
+    superblock->version = superblock->version != 0 ? superblock->version : DISK_VERSION;
     superblock->bytes = sizeof *superblock;
     memcpy(superblock->cluster_id, keys->cluster_id, sizeof superblock->cluster_id);
     superblock_seal_of(keys, superblock, superblock->seal);
@@ -254,10 +254,10 @@ enum status seal_check_superblock(const struct seal_keys *keys, const struct dis
     if (superblock->magic != DISK_MAGIC) {
         return STATUS_CORRUPT;
     }
-    if (superblock->version < DISK_VERSION || superblock->version > DISK_VERSION_ROSTER_TABLE) {
+    if (superblock->version < DISK_VERSION_OLDEST || superblock->version > DISK_VERSION_NEWEST) {
         /* A flipped bit is no other version: nobody shall take a harmed disk for a newer one. */
         struct disk_superblock ours = *superblock;
-        for (ours.version = DISK_VERSION; ours.version <= DISK_VERSION_ROSTER_TABLE; ours.version++) {
+        for (ours.version = DISK_VERSION_OLDEST; ours.version <= DISK_VERSION_NEWEST; ours.version++) {
             if (superblock->checksum == superblock_checksum_of(&ours)) {
                 return STATUS_CORRUPT;
             }
@@ -285,7 +285,7 @@ static uint64_t vote_checksum_of(const struct disk_vote *vote)
 void seal_vote(struct disk_vote *vote)
 {
     vote->magic = DISK_VOTE_MAGIC;
-    vote->version = DISK_VERSION;
+    vote->version = DISK_VOTE_VERSION;
     vote->bytes = sizeof *vote;
     vote->checksum = vote_checksum_of(vote);
 }
@@ -295,9 +295,9 @@ enum status seal_check_vote(const struct disk_vote *vote, const uint8_t cluster_
     if (vote->magic != DISK_VOTE_MAGIC) {
         return STATUS_CORRUPT;
     }
-    if (vote->version != DISK_VERSION) {
+    if (vote->version != DISK_VOTE_VERSION) {
         struct disk_vote ours = *vote;
-        ours.version = DISK_VERSION;
+        ours.version = DISK_VOTE_VERSION;
         return vote->checksum == vote_checksum_of(&ours) ? STATUS_CORRUPT : STATUS_UNKNOWN_VERSION;
     }
     if (vote->bytes != sizeof *vote || vote->checksum != vote_checksum_of(vote)) {

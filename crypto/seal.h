@@ -95,7 +95,7 @@ void seal_keys_derive(struct seal_keys *out, const uint8_t sealing_key[SEAL_KEY_
 /* Add the next key, of at most SEAL_KEYS_MAX, and encrypt with it from now on. */
 void seal_keys_rotate(struct seal_keys *keys, const uint8_t key[SEAL_KEY_BYTES]);
 
-/* Encrypt with AEGIS from now on, if the processor has AES-NI. Only for a finalized disk. */
+/* Encrypt with AEGIS from now on, if the processor has AES-NI. */
 void seal_keys_allow_aegis(struct seal_keys *keys, bool is_allowed);
 
 /* A number that changes with the key or the cipher for new bodies. */

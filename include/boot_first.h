@@ -17,8 +17,7 @@
 #include "include/status.h"
 
 #define BOOT_FIRST_MAGIC 0x5453524946444945ull /* "EIDFIRST" */
-#define BOOT_FIRST_VERSION 1u
-#define BOOT_FIRST_VERSION_FINAL 2u /* the same, and the disk is to be finalized */
+#define BOOT_FIRST_VERSION 2u /* version 1 has the same fields */
 
 struct boot_first {
     uint64_t magic;
@@ -50,8 +49,7 @@ static inline enum status boot_first_read(const void *module, size_t length,
     if (found.magic != BOOT_FIRST_MAGIC) {
         return STATUS_CORRUPT;
     }
-    if (found.version < BOOT_FIRST_VERSION || found.version > BOOT_FIRST_VERSION_FINAL ||
-        found.bytes != sizeof found) {
+    if (found.version < 1 || found.version > BOOT_FIRST_VERSION || found.bytes != sizeof found) {
         return STATUS_UNKNOWN_VERSION;
     }
     if (found.checksum != boot_first_checksum(&found)) {

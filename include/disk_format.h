@@ -27,14 +27,13 @@
 #define DISK_MAGIC 0x4b5349444e444945ull /* "EIDNDISK" */
 #define DISK_VOTE_MAGIC 0x45544f564e444945ull /* "EIDNVOTE" */
 #define DISK_LOG_MAGIC 0x474f4c424e444945ull  /* "EIDNBLOG": each write of the log */
-#define DISK_VERSION 2u
-#define DISK_VERSION_TABLE 3u /* of a superblock whose checkpoint has a table of moments (replicate/store/table_format.h) */
-/* The same two of a finalized disk (replicate/node/node_finalize.h). */
-#define DISK_VERSION_FINAL 4u
-#define DISK_VERSION_FINAL_TABLE 5u
-/* The same two of a finalized disk with a roster (replicate/roster/roster_disk.h). */
-#define DISK_VERSION_ROSTER 6u
-#define DISK_VERSION_ROSTER_TABLE 7u
+#define DISK_VOTE_VERSION 2u
+/* Versions of a superblock. Each odd one is the same with a table of restore points
+ * (replicate/store/table_format.h). */
+#define DISK_VERSION_OLDEST 2u /* only read: it promises no AEGIS and no large epochs */
+#define DISK_VERSION 4u
+#define DISK_VERSION_ROSTER 6u /* the disk has a roster (replicate/roster/roster_disk.h) */
+#define DISK_VERSION_NEWEST 7u
 #define DISK_BLOCK_BYTES 4096u
 #define DISK_VOTE_BLOCK_FIRST 2u
 #define DISK_VOTE_BLOCKS 2u
@@ -114,29 +113,18 @@ struct disk_superblock {
     uint64_t checksum;              /* hash64(DISK_MAGIC, everything before this field) */
 };
 
-static inline uint32_t disk_version(bool is_finalized, bool has_table)
-{
-    return (is_finalized ? DISK_VERSION_FINAL : DISK_VERSION) + has_table;
-}
-static inline bool disk_is_finalized(const struct disk_superblock *superblock)
-{
-    return superblock->version >= DISK_VERSION_FINAL;
-}
 static inline bool disk_has_table(const struct disk_superblock *superblock)
 {
-    return superblock->version == DISK_VERSION_TABLE ||
-           superblock->version == DISK_VERSION_FINAL_TABLE ||
-           superblock->version == DISK_VERSION_ROSTER_TABLE;
+    return superblock->version % 2 == 1;
 }
 static inline bool disk_has_roster(const struct disk_superblock *superblock)
 {
     return superblock->version >= DISK_VERSION_ROSTER;
 }
-/* The version of `superblock`, with or without a table. */
+/* The version that a successor of `superblock` gets, with or without a table. */
 static inline uint32_t disk_version_like(const struct disk_superblock *superblock, bool has_table)
 {
-    return disk_has_roster(superblock) ? DISK_VERSION_ROSTER + has_table
-                                       : disk_version(disk_is_finalized(superblock), has_table);
+    return (disk_has_roster(superblock) ? DISK_VERSION_ROSTER : DISK_VERSION) + has_table;
 }
 
 /* Of so many boots a disk can tell what each was called. A copy that was put back counts the same numbers, but under other names. */

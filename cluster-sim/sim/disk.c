@@ -369,7 +369,7 @@ void sim_disk_create(struct sim_node *node, const uint64_t *incarnations)
     struct seal_keys keys;
     seal_keys_derive(&keys, node->boot.sealing_key, node->boot.cluster_id);
     struct disk_superblock superblock = disk_superblock_first(disk_bytes, node->sim->world_bytes, node->number, incarnations + 1, node->sim->first_count);
-    superblock.version = disk_version(node->sim->seed % 4 != 0, false);
+    superblock.version = node->sim->seed % 4 != 0 ? DISK_VERSION : DISK_VERSION_OLDEST;
     superblock.raft_index += node->sim->index_base;
     seal_superblock(&keys, &superblock);
     node->disk.created = superblock;

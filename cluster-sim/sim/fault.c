@@ -182,10 +182,6 @@ static void move(struct sim *sim)
     sim_note(sim, 0, "FAULT %s", command);
     for (unsigned i = 1; i <= sim->node_count; i++) {
         if (sim_alive(&sim->nodes[i]) && sim->nodes[i].frozen_until_ns <= sim->now_ns) {
-            if (i == 1 && sim->seed % 8 == 4) { /* sim_disk_create has not finalized these */
-                node_management_line(sim->nodes[i].node, "finalize", strlen("finalize"),
-                                     ignore_line, NULL);
-            }
             node_management_line(sim->nodes[i].node, command, sizeof command - 1, ignore_line, NULL);
             sim_wake(&sim->nodes[i], 3000);
         }

@@ -244,10 +244,8 @@ static void choose_request(struct sim *sim, const struct moment_list *list)
     unsigned number = list->count > 0 ? list->moments[sim_below(sim, list->count)].number : 0;
     if (number == 0 || pick < 15) {
         (void)snprintf(past->line, sizeof past->line, "moments keep %llu m%llu", token, token);
-    } else if (pick < 35) {
-        (void)snprintf(past->line, sizeof past->line, "moments drop %u", number);
     } else if (pick < 42) {
-        (void)snprintf(past->line, sizeof past->line, "moments drop all");
+        (void)snprintf(past->line, sizeof past->line, "moments drop %u", number);
     } else if (sim->discards && pick < 60) {
         (void)snprintf(past->line, sizeof past->line, "moments retention %s",
                        pick < 54 ? "5 60" : "10 20160");

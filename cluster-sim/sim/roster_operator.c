@@ -198,10 +198,6 @@ static void submit(struct sim_node *node, struct roster *proposal)
 {
     struct sim_rosters *rosters = &node->sim->rosters;
     const uint64_t generation = proposal->head.generation;
-    if (!node_finalized(node->node)) {
-        (void)ask(node, "finalize");
-        return;
-    }
     char line[LINE_BYTES];
     (void)snprintf(line, sizeof line, "roster submit %llu %llu", (unsigned long long)generation,
                    (unsigned long long)proposal->checksum);

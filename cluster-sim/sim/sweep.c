@@ -55,7 +55,6 @@ void sim_less_ram_run(struct sim *sim)
 {
     enum { WAIT_MS = 60000 };
     script_await_health(sim);
-    script_request(script_leader(sim), "finalize"); /* or epochs stay small */
     for (uint64_t sweeps = 1 + sim_below(sim, 3); sweeps > 0; sweeps--) {
         script_await(sim, writes_a_wide_epoch, WAIT_MS, "an epoch becomes wide");
         script_await(sim, has_committed_all, WAIT_MS, "it is committed");

@@ -23,10 +23,6 @@ static void collect(void *user, const char *text)
 static bool ask(struct builtin_agent *agent, const char *line, size_t bytes)
 {
     struct answer answer = {agent, true};
-    if (agent->slots.boot.is_trial && strcmp(line, "finalize") == 0) {
-        collect(&answer, "error BUSY the kernel is on trial; finish the upgrade first");
-        return true;
-    }
     agent->platform->manage(agent->platform->context, line, bytes, collect, &answer);
     return answer.fits;
 }

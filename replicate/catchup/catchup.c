@@ -3,7 +3,6 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "consensus/release_hello.h"
 #include "include/machine_log.h"
 #include "replicate/catchup/catchup_private.h"
 
@@ -43,14 +42,7 @@ enum status catchup_create(struct catchup **out, const struct catchup_config *co
     catchup->config = *config;
     catchup->answer_body = machine->reserve(machine->context, (size_t)CATCHUP_PAGES_MAX * STORE_BLOCK_BYTES, 64);
     catchup->page = machine->reserve(machine->context, sizeof *catchup->page, 64);
-    catchup->hashes_message = machine->reserve(machine->context, sizeof *catchup->hashes_message, 64);
-    const bool is_small = config->world_pages_max <= ABI_WORLD_BYTES_MAX_UNPAGED / ABI_PAGE_BYTES;
-    const uint32_t count = is_small ? config->world_pages_max : 0;
-    catchup->hashes = machine->reserve(machine->context, (count + 1) * sizeof *catchup->hashes, 64);
-    catchup->checks = machine->reserve(machine->context, (count + 1) * sizeof *catchup->checks, 64);
-    catchup->manifest = (struct store_manifest){catchup->hashes, catchup->checks, count};
-    if (catchup->answer_body == NULL || catchup->page == NULL || catchup->hashes_message == NULL ||
-        catchup->hashes == NULL || catchup->checks == NULL) {
+    if (catchup->answer_body == NULL || catchup->page == NULL) {
         return STATUS_NO_MEMORY;
     }
     *out = catchup;
@@ -62,16 +54,12 @@ enum status catchup_message(struct catchup *catchup, unsigned peer, const struct
     switch (message->type) {
     case CATCHUP_MANIFEST:
         return client_manifest(catchup, peer, message);
-    case CATCHUP_HASHES:
-    case CATCHUP_CHECKS:
-        return client_hashes(catchup, peer, message);
     case CATCHUP_WANT_OUTLINE:
         return outlines_want(catchup, peer, message);
     case CATCHUP_OUTLINE:
         return outlines_answer(catchup, peer, message);
-    case CATCHUP_END:
     case CATCHUP_OFFER:
-        return client_end(catchup, peer, message);
+        return client_offer(catchup, peer, message);
     case CATCHUP_WANT:
         return server_want(catchup, peer, message);
     case CATCHUP_PAGES:
@@ -94,10 +82,7 @@ enum status catchup_message(struct catchup *catchup, unsigned peer, const struct
 void catchup_ask(struct catchup *catchup, unsigned peer, uint32_t moment)
 {
     const struct catchup_ask ask = {.moment = moment};
-    const struct peers_hello *hello = peers_hello_of(catchup->config.peers, peer, PEERS_LANE_BULK);
-    if (hello != NULL && (release_hello_of(hello->flags).capabilities & CAPABILITY_MOMENTS) != 0) {
-        (void)catchup_send(catchup, peer, CATCHUP_ASK, &ask, sizeof ask, NULL, 0);
-    }
+    (void)catchup_send(catchup, peer, CATCHUP_ASK, &ask, sizeof ask, NULL, 0);
 }
 
 void catchup_yield_moment(struct catchup *catchup)

@@ -74,7 +74,7 @@ uint64_t catchup_write_quota(const struct catchup *catchup);
 void catchup_stop_serving(struct catchup *catchup);
 
 /* -- moments -- */
-/* Ask `peer`, if it has CAPABILITY_MOMENTS, for the image of a moment; 0: as the leader, for its checkpoint. It may not answer: then ask again. */
+/* Ask `peer` for the image of a moment; 0: as the leader, for its checkpoint. It may not answer: then ask again. */
 void catchup_ask(struct catchup *catchup, unsigned peer, uint32_t moment);
 /* The store or its pin is needed: no image is given any more, and one that is taken ends soon with what has come. */
 void catchup_yield_moment(struct catchup *catchup);

@@ -3,7 +3,6 @@
 
 #include "consensus/message.h"
 #include "replicate/catchup/catchup_private.h"
-#include "replicate/catchup/sparse.h"
 
 static void tell_ended(struct catchup *catchup, unsigned peer, uint64_t id, enum catchup_outcome outcome)
 {
@@ -93,15 +92,6 @@ static void take_manifest(struct catchup *catchup, unsigned peer, const struct c
     catchup->incoming = (struct incoming){.active = true, .from = peer, .heard_ns = catchup_now_ns(catchup), .manifest = *manifest};
 }
 
-static void begin_hashes(struct catchup *catchup)
-{
-    if (!catchup->incoming.has_hashes) {
-        catchup->incoming.has_hashes = true;
-        sparse_clear(catchup->hashes, catchup->manifest.count * sizeof *catchup->hashes);
-        sparse_clear(catchup->checks, catchup->manifest.count * sizeof *catchup->checks);
-    }
-}
-
 enum status client_list(struct catchup *catchup, const struct peers_message *message)
 {
     if (message->header_bytes != sizeof catchup->list || message->body_bytes != 0) {
@@ -177,42 +167,15 @@ static bool incoming_is(const struct catchup *catchup, unsigned peer, uint64_t i
     return catchup->incoming.active && !catchup->incoming.complete && catchup->incoming.from == peer && catchup->incoming.manifest.id == id;
 }
 
-enum status client_hashes(struct catchup *catchup, unsigned peer, const struct peers_message *message)
-{
-    const size_t fixed = offsetof(struct catchup_hashes, hashes);
-    const bool checks = message->type == CATCHUP_CHECKS;
-    const size_t each = checks ? sizeof *catchup->checks : sizeof *catchup->hashes;
-    struct catchup_hashes head;
-    if (message->header_bytes < fixed || message->body_bytes != 0) {
-        return STATUS_INVALID;
-    }
-    memcpy(&head, message->header, fixed);
-    uint32_t pages_max = catchup->manifest.count;
-    if (head.count > CATCHUP_HASHES_MAX || message->header_bytes != fixed + head.count * each ||
-        head.first_page > pages_max || head.count > pages_max - head.first_page) {
-        return STATUS_INVALID;
-    }
-    if (incoming_is(catchup, peer, head.id)) {
-        begin_hashes(catchup);
-        void *to = checks ? (void *)(catchup->checks + head.first_page)
-                          : (void *)(catchup->hashes + head.first_page);
-        memcpy(to, message->header + fixed, head.count * each);
-        catchup->incoming.heard_ns = catchup_now_ns(catchup);
-    }
-    return STATUS_OK;
-}
-
-enum status client_end(struct catchup *catchup, unsigned peer, const struct peers_message *message)
+enum status client_offer(struct catchup *catchup, unsigned peer, const struct peers_message *message)
 {
     struct catchup_offer offer;
-    static_assert(sizeof offer == sizeof(struct catchup_note), "END is as long");
     if (message->header_bytes != sizeof offer || message->body_bytes != 0) {
         return STATUS_INVALID;
     }
     memcpy(&offer, message->header, sizeof offer);
     if (incoming_is(catchup, peer, offer.id)) {
         catchup->incoming.complete = true;
-        catchup->incoming.is_offer = message->type == CATCHUP_OFFER;
         catchup->incoming.pages = offer.pages;
     }
     return STATUS_OK;
@@ -358,13 +321,7 @@ static enum status begin_install(struct catchup *catchup, const struct checkpoin
     if (!store_idle(store)) {
         return STATUS_BUSY;
     }
-    struct store_outlines outlines = outlines_of_peer(catchup, incoming->pages);
-    if (!incoming->is_offer) {
-        begin_hashes(catchup);
-        if (store_manifest_outlines(&catchup->manifest, checkpoint, &outlines) != STATUS_OK) {
-            return STATUS_INVALID;
-        }
-    }
+    const struct store_outlines outlines = outlines_of_peer(catchup, incoming->pages);
     return incoming->manifest.reserved != 0
                ? store_moment_install(store, incoming->manifest.reserved, checkpoint, &outlines)
                : store_install_begin(store, checkpoint, &outlines);

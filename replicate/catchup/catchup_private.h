@@ -9,12 +9,9 @@
  *                              <-    ENDED
  *   GONE                       ->    (this manifest is not served any more)
  *
- * A peer without CAPABILITY_PAGING gets the hashes of all pages instead of OFFER and outlines:
- * HASHES..., then CHECKS... if it has CAPABILITY_PAGE_CHECKS, then END.
- *
- * Between nodes with CAPABILITY_MOMENTS, LIST comes before the MANIFEST of a checkpoint that has moments. ASK goes to the server, which answers with MOMENT in
+ * LIST comes before the MANIFEST of a checkpoint that has moments. ASK goes to the server, which answers with MOMENT in
  * the place of MANIFEST. It serves one peer at a time, in turn. If it needs its store, it sends
- * GONE with the outcome YIELDED; before MOMENT, the id is 0. Older releases ignore that outcome.
+ * GONE with the outcome YIELDED; before MOMENT, the id is 0.
  *
  * Headers are authenticated by the channel. The bodies of PAGES are sealed pages, each verified against its tag and the manifest's hash.
  * Little-endian, no padding; a message of another length than its type's ends the channel. */
@@ -26,16 +23,14 @@
 #include "consensus/message_types.h"
 #include "replicate/catchup/catchup.h"
 
+/* The gaps are retired numbers. */
 enum catchup_type {
     CATCHUP_MANIFEST = CATCHUP_MESSAGE_FIRST,
-    CATCHUP_HASHES,
-    CATCHUP_END,
-    CATCHUP_WANT,
+    CATCHUP_WANT = CATCHUP_MESSAGE_FIRST + 3,
     CATCHUP_PAGES,
     CATCHUP_ENDED,
     CATCHUP_GONE,
-    CATCHUP_CHECKS,
-    CATCHUP_LIST,
+    CATCHUP_LIST = CATCHUP_MESSAGE_FIRST + 8,
     CATCHUP_ASK,
     CATCHUP_MOMENT,
     CATCHUP_OFFER,
@@ -45,7 +40,6 @@ enum catchup_type {
 static_assert(CATCHUP_OUTLINE <= (int)CATCHUP_MESSAGE_LAST, "types stay in their range");
 
 enum {
-    CATCHUP_HASHES_MAX = 960,       /* of one message: a header of 7.7 KiB */
     CATCHUP_OUTLINES_MAX = 24,      /* asked for and not used yet: more than the store hints at */
     CATCHUP_MANIFEST_STEP = 4,      /* messages of a manifest at once */
     CATCHUP_FREE_TRANSFERS = 2,     /* in a row, before writers get a quota */
@@ -79,19 +73,6 @@ struct catchup_ask {
 
 /* MOMENT is a manifest whose snapshot is zeros, with the moment's number in `reserved`. */
 
-/* HASHES: of `count` pages from first_page on; pages that no message names are absent. CHECKS:
- * the same for their checks (replicate/world/page_check.h). 0, or not told: not known, and pages with
- * equal hashes count as equal. */
-struct catchup_hashes {
-    uint64_t id;
-    uint32_t first_page;
-    uint32_t count;
-    union {
-        uint64_t hashes[CATCHUP_HASHES_MAX];
-        uint32_t checks[CATCHUP_HASHES_MAX];
-    };
-};
-
 struct catchup_offer {
     uint64_t id;
     uint32_t pages;                 /* that are not zeros */
@@ -117,7 +98,7 @@ struct catchup_want {
 
 struct catchup_page {
     uint32_t page;
-    uint32_t is_lost; /* as in struct sealed_page; releases up to 0.8 refuse such a page */
+    uint32_t is_lost; /* as in struct sealed_page */
     uint64_t hash;
     uint8_t nonce[24];
     uint8_t tag[16];
@@ -137,7 +118,7 @@ enum catchup_outcome {
     CATCHUP_YIELDED = 4,
 };
 
-/* ENDED; END, with outcome 0; GONE, with 0 or YIELDED. */
+/* ENDED; GONE, with 0 or YIELDED. */
 struct catchup_note {
     uint64_t id;
     uint32_t outcome;
@@ -147,7 +128,6 @@ struct catchup_note {
 static_assert(sizeof(struct catchup_manifest) <= PEERS_HEADER_BYTES_MAX, "a manifest is one header");
 static_assert(sizeof(struct catchup_manifest) % 8 == 0, "no tail padding");
 static_assert(sizeof(struct catchup_list) <= PEERS_HEADER_BYTES_MAX, "a list is one header");
-static_assert(sizeof(struct catchup_hashes) <= PEERS_HEADER_BYTES_MAX, "hashes are one header");
 static_assert(sizeof(struct catchup_pages) <= PEERS_HEADER_BYTES_MAX, "descriptions of pages are one header");
 static_assert(CATCHUP_PAGES_MAX * (int)STORE_BLOCK_BYTES <= (int)PEERS_BODY_BYTES_MAX, "pages are one body");
 
@@ -156,9 +136,7 @@ enum transfer_phase {
     TRANSFER_NONE,
     TRANSFER_LIST,
     TRANSFER_MANIFEST,
-    TRANSFER_HASHES,
-    TRANSFER_CHECKS,
-    TRANSFER_END,
+    TRANSFER_OFFER,
     TRANSFER_SERVING,
 };
 struct transfer {
@@ -168,9 +146,6 @@ struct transfer {
     uint64_t id;
     uint64_t ended_ns;              /* when the last transfer to raft_id ended well, or for want of a page; 0: never */
     struct group_snapshot snapshot;
-    uint32_t next_page;             /* HASHES, CHECKS */
-    bool tells_checks;              /* the peer understands them */
-    bool tells_outlines;
     uint32_t done_before;           /* transfers in a row that this peer has completed */
     uint64_t begun_ns, done_ns, pages_sent;
     uint64_t heard_ns;
@@ -183,7 +158,6 @@ struct transfer {
 /* A manifest on its way in. */
 struct incoming {
     bool active, complete;
-    bool has_hashes, is_offer;
     uint32_t pages;                 /* of the offer */
     unsigned from;
     uint64_t heard_ns;
@@ -237,7 +211,6 @@ struct catchup {
     struct catchup_pages answer;
     uint8_t *answer_body;
     struct sealed_page *page;       /* scratch */
-    struct catchup_hashes *hashes_message;
 
     uint32_t queued_moments[MACHINE_PEERS_MAX + 1]; /* that each peer waits for; 0: none */
     unsigned last_asker;
@@ -248,9 +221,6 @@ struct catchup {
 
     struct catchup_list list;       /* the last one that came */
     struct incoming incoming;
-    uint64_t *hashes;               /* of an older peer's manifest */
-    uint32_t *checks;
-    struct store_manifest manifest; /* both; no entries for a world that older releases cannot have */
     struct asked_outline asked[CATCHUP_OUTLINES_MAX];
     struct pull pull;
     struct catchup_facts facts;
@@ -292,10 +262,7 @@ MUST_CHECK enum status client_manifest(struct catchup *catchup, unsigned peer, c
 MUST_CHECK enum status client_list(struct catchup *catchup, const struct peers_message *message);
 MUST_CHECK enum status client_moment(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 void client_yield_moment(struct catchup *catchup);
-/* HASHES and CHECKS. */
-MUST_CHECK enum status client_hashes(struct catchup *catchup, unsigned peer, const struct peers_message *message);
-/* END and OFFER. */
-MUST_CHECK enum status client_end(struct catchup *catchup, unsigned peer, const struct peers_message *message);
+MUST_CHECK enum status client_offer(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status client_pages(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 MUST_CHECK enum status client_gone(struct catchup *catchup, unsigned peer, const struct peers_message *message);
 

@@ -1,7 +1,6 @@
 /* The giving side: manifests and pages from the pinned checkpoint. */
 #include <string.h>
 
-#include "consensus/release_hello.h"
 #include "replicate/catchup/catchup_private.h"
 #include "replicate/store/store_repair.h"
 
@@ -120,10 +119,6 @@ static void begin_transfer(struct catchup *catchup, struct transfer *transfer, c
                                   .done_before = follows ? transfer->done_before + 1 : 0,
                                   .begun_ns = now_ns,
                                   .heard_ns = now_ns};
-    transfer->tells_checks =
-        (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGE_CHECKS) != 0;
-    transfer->tells_outlines =
-        (release_hello_of(hello->flags).capabilities & CAPABILITY_PAGING) != 0;
     catchup->config.machine->entropy(catchup->config.machine->context, &transfer->id, sizeof transfer->id);
 }
 
@@ -145,11 +140,6 @@ static void start_transfer(struct catchup *catchup, unsigned peer)
     bool pinned = any_transfer(catchup) && catchup->given_moment == 0;
     const struct moment_list *list = pinned ? store_pinned_moments(store) : store_moments(store);
     const bool has_moments = !moment_list_is_blank(list);
-    const uint32_t needed =
-        retention_is_set(list) ? CAPABILITY_RETENTION : CAPABILITY_MOMENTS;
-    if (has_moments && (release_hello_of(hello->flags).capabilities & needed) == 0) {
-        return; /* it would take the world without its past, and might lead */
-    }
     server_yield_moment(catchup);
     if (!any_transfer(catchup)) {
         store_pin(catchup->config.store);
@@ -268,66 +258,11 @@ static bool send_manifest(struct catchup *catchup, unsigned peer)
     return catchup_send(catchup, peer, catchup->given_moment != 0 ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
 }
 
-/* Fill the message from the first page at or behind `from`. EMPTY: there is none. */
-static enum status gather_hashes(struct catchup *catchup, enum catchup_type type, uint32_t from)
-{
-    const struct page_source pin = store_pinned_source(catchup->config.store);
-    struct catchup_hashes *message = catchup->hashes_message;
-    enum status status = pin.next(pin.context, from, &message->first_page);
-    for (message->count = 0; status == STATUS_OK && message->count < CATCHUP_HASHES_MAX;) {
-        struct page_sums sums = {0};
-        status = pin.find(pin.context, message->first_page + message->count, &sums);
-        if (type == CATCHUP_HASHES) {
-            message->hashes[message->count] = sums.hash;
-        } else {
-            message->checks[message->count] = sums.check;
-        }
-        message->count += status == STATUS_OK;
-    }
-    return status == STATUS_BUSY && message->count > 0 ? STATUS_OK : status;
-}
-
-/* One message of hashes, or of checks, from next_page on; runs of absent pages are not sent.
- * False: not now. */
-static bool send_hashes(struct catchup *catchup, unsigned peer, enum catchup_type type)
-{
-    struct transfer *transfer = &catchup->transfers[peer];
-    struct catchup_hashes *message = catchup->hashes_message;
-    const enum status status = gather_hashes(catchup, type, transfer->next_page);
-    if (status == STATUS_EMPTY) {
-        transfer->phase =
-            type == CATCHUP_HASHES && transfer->tells_checks ? TRANSFER_CHECKS : TRANSFER_END;
-        transfer->next_page = 0;
-    } else if (status != STATUS_OK && status != STATUS_BUSY &&
-               !store_repairs_map(catchup->config.store)) {
-        fail_transfer(catchup, peer, status);
-    }
-    if (status != STATUS_OK) {
-        return status == STATUS_EMPTY;
-    }
-    const uint32_t page = message->first_page + message->count;
-    message->id = transfer->id;
-    /* None of pages that a smaller node does not know. */
-    while (type == CATCHUP_HASHES ? message->hashes[message->count - 1] == 0 : message->count > 1 && message->checks[message->count - 1] == 0) {
-        message->count--;
-    }
-    size_t each = type == CATCHUP_HASHES ? sizeof message->hashes[0] : sizeof message->checks[0];
-    if (!catchup_send(catchup, peer, type, message,
-                      offsetof(struct catchup_hashes, hashes) + message->count * each, NULL, 0)) {
-        return false;
-    }
-    transfer->next_page = page;
-    transfer->heard_ns = catchup_now_ns(catchup); /* the receiver is silent until the end; whether it lives is the link's business */
-    return true;
-}
-
-static bool send_end(struct catchup *catchup, unsigned peer)
+static bool send_offer(struct catchup *catchup, unsigned peer)
 {
     const struct transfer *transfer = &catchup->transfers[peer];
     const struct catchup_offer offer = {transfer->id, store_pinned_pages(catchup->config.store), 0};
-    return transfer->tells_outlines
-               ? catchup_send(catchup, peer, CATCHUP_OFFER, &offer, sizeof offer, NULL, 0)
-               : catchup_send_note(catchup, peer, CATCHUP_END, transfer->id, 0);
+    return catchup_send(catchup, peer, CATCHUP_OFFER, &offer, sizeof offer, NULL, 0);
 }
 
 /* False: no room, go on later. */
@@ -346,15 +281,10 @@ static bool manifest_step(struct catchup *catchup, unsigned peer)
             return false;
         }
         catchup->facts.manifests_sent++;
-        transfer->phase = transfer->tells_outlines ? TRANSFER_END : TRANSFER_HASHES;
-        transfer->next_page = 0;
+        transfer->phase = TRANSFER_OFFER;
         return true;
-    case TRANSFER_HASHES:
-        return send_hashes(catchup, peer, CATCHUP_HASHES);
-    case TRANSFER_CHECKS:
-        return send_hashes(catchup, peer, CATCHUP_CHECKS);
-    case TRANSFER_END:
-        if (!send_end(catchup, peer)) {
+    case TRANSFER_OFFER:
+        if (!send_offer(catchup, peer)) {
             return false;
         }
         transfer->phase = TRANSFER_SERVING;

@@ -155,8 +155,7 @@ static bool room(void *context, uint32_t entries, size_t bytes)
 static uint32_t epoch_pages(void *context)
 {
     const struct node *node = context;
-    const uint32_t all =
-        node_finalized(node) ? node_common_capabilities(node, ABSENT_AS_LAST_OR_NONE) : 0;
+    const uint32_t all = node_common_capabilities(node, ABSENT_AS_LAST_OR_NONE);
     if ((all & CAPABILITY_WIDE_EPOCHS) != 0) {
         return EPOCH_PAGES_WIDE;
     }
@@ -319,8 +318,6 @@ enum status node_create(struct node **out, const struct machine *machine, const 
     node->members = node_set_up_to(boot->node_count);
     node->started_ns = machine->now_ns(machine->context);
     node->release = release_hello_own();
-    node->release.capabilities |=
-        CAPABILITY_OUTAGES | CAPABILITY_RETENTION | CAPABILITY_DIGESTS | CAPABILITY_FRAMES;
     node->release.capabilities |= machine->is_dedicated ? (uint32_t)CAPABILITY_DEDICATED : 0;
     node->release.capabilities |= machine->lacks_for_programs == NULL ? (uint32_t)CAPABILITY_PROGRAMS : 0;
     if (boot->cpu_level == BOOT_CPU_V3 && world_processor_lacks(machine, ABI_VERSION_AVX) == NULL) {

@@ -129,9 +129,7 @@ static void send_digest(struct node *node, unsigned peer, struct agreement_diges
                         bool is_question)
 {
     const struct digest_message message = {own, node->agreement.refuted_epoch, is_question, 0};
-    if ((node_peer_capabilities(node, peer) & CAPABILITY_DIGESTS) != 0) {
-        send_to(node, peer, NODE_MESSAGE_DIGEST, &message, sizeof message);
-    }
+    send_to(node, peer, NODE_MESSAGE_DIGEST, &message, sizeof message);
 }
 
 static void ask(struct node *node)
@@ -140,10 +138,7 @@ static void ask(struct node *node)
     const unsigned leader = node_leader(node);
     if (node->agreement.contradicts && node_set_has(node_peers(node), leader)) {
         const struct agreement_digest own = note_present(node);
-        const bool has_checks =
-            (node_peer_capabilities(node, leader) & CAPABILITY_PAGE_CHECKS) != 0;
-        const struct node_contradiction told = {own.epoch,
-                                                own.digest + (has_checks ? own.checks : 0)};
+        const struct node_contradiction told = {own.epoch, own.digest + own.checks};
         send_to(node, leader, NODE_MESSAGE_CONTRADICTION, &told, sizeof told);
     }
     FOR_EACH_NODE (peer, node_peers(node)) {
@@ -159,8 +154,7 @@ static void take_contradiction(struct node *node, unsigned peer, struct node_con
     struct node_agreement *agreement = &node->agreement;
     const struct agreement_digest *own = agreement_find(&agreement->poll, told.epoch);
     const bool differs =
-        own != NULL ? told.digest != own->digest && told.digest != own->digest + own->checks
-                    : told.epoch > agreement->led_epoch;
+        own != NULL ? told.digest != own->digest + own->checks : told.epoch > agreement->led_epoch;
     if (!node->leading || !differs || node_set_has(agreement->differing, peer)) {
         return;
     }
@@ -205,13 +199,12 @@ enum status node_agreement_message(struct node *node, unsigned peer,
         struct node_contradiction contradiction;
         struct digest_message digest;
     } header;
-    const size_t bytes = message->type == NODE_MESSAGE_DIGEST          ? sizeof header.digest
-                         : message->type == NODE_MESSAGE_CONTRADICTION ? sizeof header.contradiction
-                                                                       : 0;
+    const size_t bytes =
+        message->type == NODE_MESSAGE_DIGEST ? sizeof header.digest : sizeof header.contradiction;
     if (message->header_bytes != bytes || message->body_bytes != 0) {
         return STATUS_INVALID;
     }
-    if (bytes == 0 || node->filling) {
+    if (node->filling) {
         return STATUS_OK;
     }
     memcpy(&header, message->header, bytes);

@@ -23,7 +23,7 @@
 struct node;
 
 /* NODE_MESSAGE_CONTRADICTION: the sender's image lacks the log's digest of this epoch, and has
- * `digest`. For a leader with CAPABILITY_PAGE_CHECKS the sum of the checks is added to it. */
+ * `digest`, to which the sum of the checks is added. */
 struct node_contradiction {
     uint64_t epoch, digest;
 };
@@ -55,7 +55,7 @@ void node_agreement_restart(struct node *node);
 void node_agreement_lead(struct node *node);
 /* An epoch is committed and in the image. `contradicts`: with another digest than the log's. */
 void node_agreement_applied(struct node *node, bool contradicts);
-/* CONTRADICTION, ALONE or DIGEST. INVALID: it has the wrong size. */
+/* CONTRADICTION or DIGEST. INVALID: it has the wrong size. */
 MUST_CHECK enum status node_agreement_message(struct node *node, unsigned peer,
                                               const struct peers_message *message);
 void node_agreement_tick(struct node *node);

@@ -59,7 +59,6 @@ static bool awaits_writer(const struct node *node)
     const unsigned writer = record->host_node;
     return is_checked(node, record) && read_features(record->registers) == 0 &&
            node_set_has(node_peers(node), writer) && node->features.peers[writer].features == 0 &&
-           !node->features.is_older[writer] &&
            node_now_ns(node) < node->started_ns + WRITER_WAIT_MS * MS_NS;
 }
 
@@ -80,32 +79,21 @@ static const char *name_features(uint64_t features, char names[NAMES_BYTES])
 
 /* --- Peers --- */
 
-static void report(struct node *node, unsigned peer)
+void node_features_report(struct node *node, unsigned peer)
 {
     const struct node_features_message message = {.features = node->features.own,
                                                   .accepts = node->features.accept_until_ns != 0};
-    if ((node_peer_capabilities(node, peer) & CAPABILITY_FEATURES) != 0) {
-        enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_FEATURES,
-                                        &message, sizeof message, NULL, 0);
-        (void)status; /* each node checks itself; this only spares attempts */
-    }
+    enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_FEATURES,
+                                    &message, sizeof message, NULL, 0);
+    (void)status; /* each node checks itself; this only spares attempts */
 }
 
 static void set_accepting(struct node *node, uint64_t until_ns)
 {
     node->features.accept_until_ns = until_ns;
     FOR_EACH_NODE (peer, node_peers(node)) {
-        report(node, peer);
+        node_features_report(node, peer);
     }
-}
-
-void node_features_peer_up(struct node *node, unsigned peer)
-{
-    node->features.is_older[peer] = (node_peer_capabilities(node, peer) & CAPABILITY_FEATURES) == 0;
-    if (node->features.is_older[peer]) {
-        node->features.peers[peer] = (struct node_features_message){0};
-    }
-    report(node, peer);
 }
 
 enum status node_features_message(struct node *node, unsigned peer,
@@ -124,7 +112,6 @@ void node_features_set(struct node *node, uint64_t features)
 {
     node->features.own = features;
     node->features.own_without_avx = cpu_features_usable(features, false);
-    node->release.capabilities |= CAPABILITY_FEATURES;
 }
 
 bool node_features_allow_resume(const struct node *node)

@@ -4,8 +4,8 @@
  *   1. Before the world runs, the leader adds its processor's features to the world record.
  *   2. A node that lacks one of them stores and votes, but leaves elections to others. It campaigns
  *      last, as its log may be the longest, and then hands the leadership on without resuming.
- *   3. A record from before release 0.9 has no features. It is taken to have seen those of the node
- *      that wrote it, if that node reports them. After a start, the others wait a while for that.
+ *   3. An old record may have no features. It is taken to have seen those of the node that wrote
+ *      it, if that node reports them. After a start, the others wait a while for that.
  *   4. Only the owner can override this, for one resume (`accept-features`, include/management.h).
  *
  * A node whose features were never set, as in the simulator, records and checks nothing. */
@@ -35,7 +35,6 @@ struct node_features {
     uint64_t accept_until_ns; /* 0: the owner has not overridden the check */
     uint64_t give_way_ns;     /* when the leadership may be offered again */
     struct node_features_message peers[MACHINE_PEERS_MAX + 1]; /* features 0: not reported */
-    bool is_older[MACHINE_PEERS_MAX + 1];                      /* its release reports none */
 };
 
 /* The features of this node's processor. Between node_create and node_start. */
@@ -51,7 +50,8 @@ bool node_features_allow_move(const struct node *node, unsigned peer);
 void node_features_tick(struct node *node);
 uint64_t node_features_deadline_ns(const struct node *node);
 
-void node_features_peer_up(struct node *node, unsigned peer);
+/* When `peer` has connected. */
+void node_features_report(struct node *node, unsigned peer);
 /* INVALID: it has the wrong size. */
 MUST_CHECK enum status node_features_message(struct node *node, unsigned peer,
                                              const struct peers_message *message);

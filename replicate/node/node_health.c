@@ -38,7 +38,7 @@ static void check_store(struct node *node)
     }
 }
 
-/* Only the events. The command derives the condition from the count, which release 0.9 has too. */
+/* Only the events. The command derives the condition from the count. */
 static void check_blocks(struct node *node)
 {
     const struct condition_type *type = &condition_types[CONDITION_BLOCKS_LOST];

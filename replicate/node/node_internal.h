@@ -19,7 +19,6 @@
 #include "replicate/node/node_cores.h"
 #include "replicate/node/disk/retry.h"
 #include "replicate/node/node_features.h"
-#include "replicate/node/node_finalize.h"
 #include "replicate/node/node_health.h"
 #include "replicate/node/node_links.h"
 #include "replicate/node/node_locks.h"
@@ -226,11 +225,13 @@ uint64_t node_now_ns(const struct node *node);
 unsigned node_leader(const struct node *node);
 /* node_peers.c */
 struct peers_events node_peers_events(struct node *node);
-/* The capabilities that every node of the cluster has now; none while a voter is away (consensus/release_hello.h). What is new is used only if it is
- * among them, and asked for anew each time. */
+/* The capabilities that every node of the cluster has now; none while a voter is away (consensus/release_hello.h). */
 uint32_t node_capabilities(const struct node *node);
 /* Those of one peer; none while it is not linked. */
 uint32_t node_peer_capabilities(const struct node *node, unsigned peer);
+/* Write with AEGIS unless this node or a connected peer lacks AES-NI. Call it when the disk is open,
+ * and when a peer has connected. */
+void node_choose_cipher(struct node *node);
 /* node_disk.c */
 #define NODE_WRITE_FAILED "a write failed, as on a full host: the node restarts when it succeeds"
 void node_open_disk(struct node *node);

@@ -55,11 +55,6 @@ bool node_links_flaps(const struct node *node, unsigned peer)
 
 /* --- Reports --- */
 
-static bool sends_reports(const struct node *node, unsigned peer)
-{
-    return (node_peer_capabilities(node, peer) & CAPABILITY_LINK_REPORTS) != 0;
-}
-
 static void send_message(struct node *node, unsigned peer, uint8_t type,
                          const struct link_report *report)
 {
@@ -97,11 +92,7 @@ void node_links_peer_up(struct node *node, unsigned peer)
     link->boot_number = hello->boot_number;
     link->raft_id = hello->raft_id;
     link->report_ns = 0;
-    if (sends_reports(node, peer)) {
-        send_report(node, peer);
-    } else {
-        node->arp.is_claimed = true; /* an older release uses the address without a probe */
-    }
+    send_report(node, peer);
 }
 
 enum status node_links_message(struct node *node, unsigned peer,
@@ -185,7 +176,7 @@ void node_links_tick(struct node *node)
         if (links->peers[peer].report_ns != 0) {
             count_outages(node, peer, now_ns);
         }
-        if (is_due && sends_reports(node, peer)) {
+        if (is_due) {
             send_report(node, peer);
         }
     }

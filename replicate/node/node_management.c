@@ -157,9 +157,6 @@ static const char *release_word(const struct node *node, unsigned peer, char wor
         return "-";
     }
     struct release_hello told = release_hello_of(hello->flags);
-    if ((told.major | told.minor | told.patch) == 0) {
-        return RELEASE_TEXT_FIRST;
-    }
     snprintf(word, 16, "%u.%u.%u", (unsigned)told.major, (unsigned)told.minor, (unsigned)told.patch);
     return word;
 }
@@ -351,8 +348,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
     }
     if (part) {
         node_say(answer, "capabilities %lx all %lx", (unsigned long)node->release.capabilities, (unsigned long)node_capabilities(node));
-        node_say(answer, "formats finalized %d cipher %s", node_finalized(node),
-                 node->keys.uses_aegis ? "aegis" : "chacha");
+        node_say(answer, "formats finalized 1 cipher %s", node->keys.uses_aegis ? "aegis" : "chacha");
         say_behind(node, answer, &group);
         say_time(node, answer);
         say_timers(node, answer);
@@ -730,8 +726,6 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
     } else if (strcmp(text, "accept-features") == 0 && part) {
         node_features_accept(node);
         node_say(&answer, "ok");
-    } else if (strcmp(text, "finalize") == 0 && part) {
-        node_finalize_command(node, &answer);
     } else if (strcmp(text, "grow") == 0 && part) {
         command_grow(node, &answer);
     } else if (strcmp(text, "scrub") == 0 && part) {

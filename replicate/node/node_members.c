@@ -66,7 +66,6 @@ static void forget_peer(struct node *node, unsigned peer)
     node->last_capabilities[peer] = 0;
     node->disk_reports[peer] = (struct node_disk_report){0};
     node->features.peers[peer] = (struct node_features_message){0};
-    node->features.is_older[peer] = false;
     node->agreement.differing &= ~node_set_of(peer);
     node->events.lost[peer] = node->events.joining[peer] = false;
     node->events.is_new[peer] = node->events.looked_ns != 0;

@@ -22,7 +22,7 @@ node_set node_wanted_voters(const struct node *node);
 bool node_is_sole_voter(const struct node *node);
 
 /* What to assume of a peer that is not linked. One that does not vote counts as it was last, and
- * not at all if it has not been met: it is of a release with rosters, and nothing waits for it. */
+ * not at all if it has not been met: nothing waits for it. */
 enum absent_voter {
     ABSENT_HAS_NONE,
     ABSENT_AS_LAST_OR_NONE, /* NONE and ALL: if it has not been met since this node started */

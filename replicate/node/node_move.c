@@ -114,7 +114,7 @@ bool node_move_takes_frames(const struct node *node)
 static void pass_frames_on(struct node *node)
 {
     const unsigned peer = node->move.successor;
-    if (peer == 0 || (node_peer_capabilities(node, peer) & CAPABILITY_FRAMES) == 0) {
+    if (peer == 0 || !peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
         return;
     }
     struct unseen_frame unseen;

@@ -44,7 +44,7 @@ uint64_t node_outage_deadline_ns(const struct node *node)
 void node_outage_report(struct node *node, unsigned peer)
 {
     const uint64_t shared_ns = world_outage_shared_ns(node->world);
-    if (shared_ns != 0 && (node_peer_capabilities(node, peer) & CAPABILITY_OUTAGES) != 0) {
+    if (shared_ns != 0) {
         const enum status status =
             peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_AVAILABLE, &shared_ns,
                        sizeof shared_ns, NULL, 0);

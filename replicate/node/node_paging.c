@@ -102,8 +102,7 @@ static uint64_t list_sum(const struct node_paging *paging)
 static bool send_list(struct node *node, unsigned peer, uint32_t count)
 {
     const struct peers_span body = {(const uint8_t *)node->paging.warm, count * sizeof(uint32_t)};
-    return peer != node->boot->node_number &&
-           (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0 &&
+    return peer != node->boot->node_number && peers_is_up(node->peers, peer, PEERS_LANE_RAFT) &&
            peers_send(node->peers, peer, PEERS_LANE_BULK, NODE_MESSAGE_WARM, NULL, 0, &body, 1) ==
                STATUS_OK;
 }

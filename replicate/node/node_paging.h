@@ -32,7 +32,7 @@ void node_paging_start(struct node *node);
 void node_paging_tick(struct node *node);
 uint64_t node_paging_deadline_ns(const struct node *node);
 /* NODE_MESSAGE_WARM: no header; the body is page numbers of 32 bits. A follower sends an empty one
- * to ask for the list; releases before 0.8.4 ignore that. INVALID. */
+ * to ask for the list. INVALID. */
 MUST_CHECK enum status node_paging_message(struct node *node, unsigned peer,
                                            const struct peers_message *message);
 void node_paging_peer_down(struct node *node, unsigned peer);

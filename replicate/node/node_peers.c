@@ -11,9 +11,7 @@ static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
     } else {
         group_own_hello(node->group, peer, hello);
     }
-    struct release_hello release = node->release;
-    release.capabilities |= node_finalized(node) ? (uint32_t)CAPABILITY_FINALIZED : 0;
-    hello->flags |= release_hello_flags(&release);
+    hello->flags |= release_hello_flags(&node->release);
 }
 
 static struct peers_span own_statement(void *context)
@@ -26,21 +24,19 @@ static enum status accept_hello(void *context, unsigned peer, unsigned lane,
                                 const struct peers_hello *hello, enum peers_reason *reason)
 {
     struct node *node = context;
+    if (release_hello_is_too_old(hello->flags)) {
+        *reason = PEERS_REASON_TOO_OLD;
+        return STATUS_REFUSED;
+    }
     if (node_awaits_repair(node)) {
         /* It has no grounds to refuse, and waits for the answer to its own hello. */
         return STATUS_OK;
     }
-    if (node->disk != STORE_DISK_OK || !node_roster_accepts(node, hello)) {
+    if (node->disk != STORE_DISK_OK) {
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
-    const enum status status =
-        group_accept_hello(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
-    if (status == STATUS_OK && !node_finalize_accepts(node, hello)) {
-        *reason = PEERS_REASON_NOT_NOW;
-        return STATUS_REFUSED;
-    }
-    return status;
+    return group_accept_hello(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
 }
 
 static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)
@@ -52,7 +48,7 @@ static void peer_up(void *context, unsigned peer, unsigned lane, const struct pe
         node_choose_cipher(node);
         node_clock_peer_up(node, peer);
         node_outage_report(node, peer);
-        node_features_peer_up(node, peer);
+        node_features_report(node, peer);
         node_links_peer_up(node, peer);
         node->last_capabilities[peer] = release_hello_of(hello->flags).capabilities;
         keeper_peer_changed(node, peer);
@@ -78,10 +74,14 @@ static void peer_down(void *context, unsigned peer, unsigned lane)
 static void peer_refused(void *context, unsigned peer, unsigned lane, enum peers_reason reason)
 {
     struct node *node = context;
+    const struct peers_greeting *greeting = peers_greeting_of(node->peers, peer, lane);
+    if (release_hello_is_too_old(greeting->hello.flags)) {
+        return; /* it could not repair this node, so its verdict must cost neither vote nor disk */
+    }
     if (!node_awaits_repair(node)) {
-        group_peer_refused(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
+        group_peer_refused(node->group, peer, greeting, reason);
     } else if (reason == PEERS_REASON_REPAIR) {
-        node_repair(node, peers_greeting_of(node->peers, peer, lane));
+        node_repair(node, greeting);
     }
 }
 
@@ -110,8 +110,7 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane,
         return world_frames_accept(node->world, message->header, message->header_bytes);
     }
     if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_ALONE ||
-         message->type == NODE_MESSAGE_DIGEST)) {
+        (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_DIGEST)) {
         return node_agreement_message(node, peer, message);
     }
     if (lane == PEERS_LANE_RAFT &&
@@ -160,6 +159,17 @@ uint32_t node_peer_capabilities(const struct node *node, unsigned peer)
 uint32_t node_capabilities(const struct node *node)
 {
     return node_common_capabilities(node, ABSENT_HAS_NONE);
+}
+
+void node_choose_cipher(struct node *node)
+{
+    bool is_allowed = true;
+    FOR_EACH_NODE (peer, node_peers(node)) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_RAFT)) {
+            is_allowed &= (node_peer_capabilities(node, peer) & CAPABILITY_AES) != 0;
+        }
+    }
+    seal_keys_allow_aegis(&node->keys, is_allowed);
 }
 
 struct peers_events node_peers_events(struct node *node)

@@ -76,11 +76,6 @@ void node_world_wait_for_room(struct node *node)
 bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4],
                      uint64_t *result)
 {
-    if (number == ABI_CALL_OUTAGE_LIMIT && !world_outage_is_limited(node->world) &&
-        (node_common_capabilities(node, ABSENT_AS_LAST_OR_ALL) & CAPABILITY_OUTAGES) == 0) {
-        *result = (uint64_t)-ABI_ENOSYS; /* as the leader, that peer would ignore the limit */
-        return true;
-    }
     return world_call(node->world, number, arguments, result);
 }
 

@@ -162,7 +162,7 @@ static void deny(struct node *node, struct repair_message *message, enum status 
         node_want_checkpoint(node);
     }
     message->epoch = message->hash == 0 ? saved : applied;
-    message->flags = REPAIR_HAS_PAGES | (has_damage ? (uint32_t)REPAIR_HAS_DAMAGE : 0) |
+    message->flags = (has_damage ? (uint32_t)REPAIR_HAS_DAMAGE : 0) |
                      (is_behind || status == STATUS_CORRUPT ? (uint32_t)REPAIR_HAS_NONE : 0);
 }
 
@@ -341,8 +341,7 @@ static void ask_peers(struct node *node, uint64_t now_ns)
     }
     repair->ask_ns = now_ns + ASK_MS * MS;
     FOR_EACH_NODE (peer, node_peers(node)) {
-        if (peers_is_up(node->peers, peer, PEERS_LANE_BULK) &&
-            (node_peer_capabilities(node, peer) & CAPABILITY_PAGING) != 0) {
+        if (peers_is_up(node->peers, peer, PEERS_LANE_BULK)) {
             send_to(node, peer, NODE_MESSAGE_REPAIR, &message, NULL);
         }
     }

@@ -22,11 +22,11 @@ struct node_answer;
 enum {
     REPAIR_HAS_DAMAGE = 1u << 0, /* the sender may have to rejoin itself */
     REPAIR_HAS_NONE = 1u << 1, /* it has no intact version of that block, and its log brings none */
-    REPAIR_HAS_PAGES = 1u << 2, /* keeps a leader up to release 0.14.2 from writing the node off */
+    /* Bit 2 is retired. */
 };
 
 /* The header of NODE_MESSAGE_REPAIR, and of its answer, whose body is the sealed page or outline,
- * or empty. Releases up to 0.8 deny each outline, and return `flags` as they got it. */
+ * or empty. */
 struct repair_message {
     uint32_t page;
     uint32_t check; /* of a page; the level of an outline */

@@ -343,8 +343,8 @@ static enum status change_version(struct store *store, uint32_t version)
 
 enum status store_finalize(struct store *store)
 {
-    return disk_has_roster(&store->superblock) ? STATUS_OK
-                                               : change_version(store, DISK_VERSION_FINAL);
+    return store->superblock.version >= DISK_VERSION ? STATUS_OK
+                                                     : change_version(store, DISK_VERSION);
 }
 
 enum status store_mark_roster(struct store *store)
@@ -379,7 +379,7 @@ static enum status adopt(struct store *store, uint64_t incarnation, struct disk_
     forget(store);
     superblock_base(store, &superblock);
     /* A stranger promises no roster: its loss may be why the disk is given up. */
-    superblock.version = disk_version(disk_is_finalized(&superblock), false);
+    superblock.version = DISK_VERSION;
     superblock.incarnation = incarnation;
     superblock.joining = 1;
     superblock.world_record = record;

@@ -75,7 +75,8 @@ bool store_only_joined(const struct store *store);
 /* Make this disk, which has no state, one of a new cluster of `nodes` nodes, as `eidolon create` does. `incarnations`: that of node 1 first; borrowed.
  * As store_adopt otherwise. */
 MUST_CHECK enum status store_begin(struct store *store, const uint64_t *incarnations, unsigned nodes);
-/* Give both superblocks the version of a finalized disk, which all later ones keep. Synchronous.
+/* Raise both superblocks to DISK_VERSION if they are older, so that no kernel takes what it cannot
+ * decrypt for damage. Call it before the log or the store is written. Synchronous.
  * BUSY: a commit is writing them. IO_ERROR: the store has failed. */
 MUST_CHECK enum status store_finalize(struct store *store);
 /* The same with the version that promises a roster. It lasts as long as the incarnation. */

@@ -3,7 +3,6 @@
  * A node that the peer has lost is stored as a block that never verifies, under the peer's summary,
  * so a later repair can still rebuild it. One that this disk has lost is taken out, and its pages
  * are then missing. Either is a graft (struct changes), which ends the round. */
-#include "include/check.h"
 #include "replicate/store/store_private.h"
 
 enum { STEP_NODES = 8, OUTLINE_HINTS = 16 };
@@ -223,48 +222,4 @@ enum status compare_step(struct store *store)
         status = compare_next(store);
     }
     return status;
-}
-
-/* --- Manifests --- */
-
-static enum status manifest_outline(void *context, uint32_t level, uint32_t index,
-                                    struct store_outline *out)
-{
-    const struct store_manifest *manifest = context;
-    if (out == NULL) {
-        return STATUS_OK;
-    }
-    CHECK(level >= 1);
-    *out = (struct store_outline){.level = level, .index = index};
-    for (uint32_t at = 0; at < STORE_FANOUT; at++) {
-        uint64_t page = (index * STORE_FANOUT + at) * map_span(level - 1);
-        const uint64_t last = page + map_span(level - 1) - 1;
-        while (level == 2 && page < last && page < manifest->count && manifest->hashes[page] == 0) {
-            page++;
-        }
-        if (page >= manifest->count || (level <= 2 && manifest->hashes[page] == 0)) {
-            continue;
-        }
-        out->present |= 1ull << at;
-        if (level == 1) {
-            out->pages[at].hash = manifest->hashes[page];
-            out->pages[at].check = manifest->checks != NULL ? manifest->checks[page] : 0;
-        }
-    }
-    return STATUS_OK;
-}
-
-enum status store_manifest_outlines(struct store_manifest *manifest,
-                                    const struct checkpoint *checkpoint, struct store_outlines *out)
-{
-    struct totals totals = {0};
-    for (uint32_t page = 0; page < manifest->count; page++) {
-        totals.hashes += manifest->hashes[page];
-        totals.pages += manifest->hashes[page] != 0;
-    }
-    if (totals.hashes != record_page_hashes(checkpoint)) {
-        return STATUS_INVALID;
-    }
-    *out = (struct store_outlines){manifest, manifest_outline, totals.pages};
-    return STATUS_OK;
 }

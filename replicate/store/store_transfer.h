@@ -26,18 +26,6 @@ struct store_outlines {
     uint32_t pages; /* of the image: for progress, and in place of a count if a node is lost */
 };
 
-/* An image as releases up to 0.6 describe it: `count` entries. `checks` may be NULL, or hold 0. */
-struct store_manifest {
-    const uint64_t *hashes;
-    const uint32_t *checks;
-    uint32_t count;
-};
-/* Its outlines; `manifest` is borrowed while they are in use. O(count). INVALID: the hashes do not
- * add up to the checkpoint's digest. */
-MUST_CHECK enum status store_manifest_outlines(struct store_manifest *manifest,
-                                               const struct checkpoint *checkpoint,
-                                               struct store_outlines *out);
-
 /* --- Sending. Reads return BUSY, or CORRUPT or IO_ERROR if this disk is bad. --- */
 
 /* Keep the slots of the current checkpoint. There is one pin, which the next one replaces. O(1). */

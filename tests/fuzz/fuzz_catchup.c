@@ -293,8 +293,8 @@ static void receive_list(struct fuzz_input *input, uint64_t id)
 static void receive_manifest(struct fuzz_input *input)
 {
     uint8_t pages = fuzz_byte(input) % PAGES, changes = fuzz_byte(input);
-    struct catchup_hashes hashes = {.id = fuzz_byte(input) % 4u, .count = pages};
-    struct catchup_manifest manifest = {.id = hashes.id,
+    const uint64_t id = fuzz_byte(input) % 4u;
+    struct catchup_manifest manifest = {.id = id,
                                         .snapshot = {.leader_id = raft_id_make(PEER, 77),
                                                      .term = 5,
                                                      .last_index = fuzz_byte(input),
@@ -312,8 +312,7 @@ static void receive_manifest(struct fuzz_input *input)
     for (uint32_t page = 0; page < pages; page++) {
         uint8_t content[STORE_BLOCK_BYTES];
         page_content(page, content);
-        hashes.hashes[page] = image_hash_content(page, content);
-        manifest.digest += hashes.hashes[page];
+        manifest.digest += image_hash_content(page, content);
     }
     for (unsigned i = 0; i < changes % 3u; i++) {
         size_t at = fuzz_short(input) % (sizeof manifest.snapshot / 4 + 8) * 4;
@@ -321,12 +320,7 @@ static void receive_manifest(struct fuzz_input *input)
         uint32_t word = (uint32_t)fuzz_number(input);
         memcpy((uint8_t *)&manifest + at, &word, sizeof word);
     }
-    if ((changes & 0x80) != 0) {
-        hashes.hashes[fuzz_byte(input) % PAGES] = fuzz_number(input);
-        hashes.first_page = fuzz_byte(input) % 2 * fuzz_word(input);
-    }
     manifest.digest += (changes & 0x40) != 0 || manifest.epoch == 0 ? 0 : world_record_hash(&manifest.record);
-    const struct catchup_note end = {.id = manifest.id};
     if ((changes & 0x20) != 0) {
         receive_list(input, manifest.id);
     }
@@ -337,14 +331,10 @@ static void receive_manifest(struct fuzz_input *input)
         last_moment = (struct moment){.kind = MOMENT_SCHEDULED, .world = WORLD_NUMBER, .epoch = manifest.epoch, .digest = manifest.digest};
     }
     receive(of_moment ? CATCHUP_MOMENT : CATCHUP_MANIFEST, &manifest, sizeof manifest, NULL, 0);
-    if ((changes & 8) != 0) {
-        const struct catchup_offer offer = {.id = manifest.id, .pages = (uint32_t)fuzz_number(input)};
-        peer_pages = pages;
-        receive(CATCHUP_OFFER, &offer, sizeof offer, NULL, 0);
-        return;
-    }
-    receive(CATCHUP_HASHES, &hashes, offsetof(struct catchup_hashes, hashes) + hashes.count * sizeof(uint64_t), NULL, 0);
-    receive(CATCHUP_END, &end, sizeof end, NULL, 0);
+    const struct catchup_offer offer = {
+        .id = manifest.id, .pages = (changes & 8) != 0 ? (uint32_t)fuzz_number(input) : pages};
+    peer_pages = pages;
+    receive(CATCHUP_OFFER, &offer, sizeof offer, NULL, 0);
 }
 
 /* The outlines that are asked for, one after the other; a byte of each may be changed. */

@@ -188,7 +188,7 @@ static void apply_made(struct fuzz_input *input)
 static void receive(struct fuzz_input *input)
 {
     uint8_t header[40], body[8] = {0}, flags = fuzz_byte(input);
-    static const uint8_t types[] = {NODE_MESSAGE_CONTRADICTION, NODE_MESSAGE_ALONE, NODE_MESSAGE_PROBE, NODE_MESSAGE_PROBE_ANSWER};
+    static const uint8_t types[] = {NODE_MESSAGE_CONTRADICTION, NODE_MESSAGE_DIGEST, NODE_MESSAGE_PROBE, NODE_MESSAGE_PROBE_ANSWER};
     struct peers_message message = {.type = types[flags % 4], .header_bytes = (flags >> 2) % 21u * 2, .body = body};
     message.header = header + sizeof header - message.header_bytes; /* what is read behind it is noticed */
     message.body_bytes = (flags & 0x80) != 0 ? sizeof body : 0;

@@ -108,7 +108,7 @@ seed("log", "torn", [0, 0, 2], batch(0, 0x40, 1, 0, members), batch(1, 0x40, 2, 
 
 for number, text in enumerate(["status", "metrics", "ping some words", "move 2", "move", "move 99999999999999999999", "reset", "x" * 300, "a\tb", ""]):
     seed("management", f"line_{number}", [7], text.encode() + b"\n")
-seed("management", "moments", [63], b"moments\nmoments every 100\nmoments keep 1 a\nrewind 2 1\nmoments drop all\n")
+seed("management", "moments", [63], b"moments\nmoments every 100\nmoments keep 1 a\nrewind 2 1\nmoments drop 1\n")
 seed("management", "several", [63], b"ping a\nstatus\n\nmove 1\nping b\n")
 
 for side in (0, 1):
@@ -122,8 +122,10 @@ seed("peers", "again", hello, [4, 0, 2, 7, 1, 9, 1], hello, [4, 4, 2, 255, 1, 1]
 seed("peers", "refused", [3, 1, 0], [4, 0, 1, 7, 1])
 
 manifest = [5, 0, 1, 9, 4]
-seed("catchup", "install", [0], [0], manifest, [1, 0, 0, 0], [1, 0, 0, 0], [0x1f] * 6)
-seed("catchup", "wrong_page", [0], [0], manifest, [1, 1, 9, 9, 9, 9, 9, 0, 0])
+outlines = [0x1f, 0x19, 0, 0, 0, 0, 0]
+seed("catchup", "install", [0], [0], manifest, outlines, [0, 0, 0], [0x19, 0, 0, 0], [0x1f] * 6)
+seed("catchup", "wrong_page", [0], [0], manifest, outlines, [1, 9, 9, 9, 9, 9, 0, 0])
+seed("catchup", "lost_page", [0], [0], manifest, outlines, [2, 5, 0, 1, 0, 0], [0x1f] * 6)
 seed("catchup", "serve", [3], [3, 0, 0, 3, 0, 5, 10], [3, 0, 1, 2, 1, 1], [0x34])
 
 seed("store", "two_pages", [2], [5, 1], [1, 0, 2, 3, 5, 0, 4, 9, 6, 0, 7, 10], [8, 1, 0, 9])
@@ -131,7 +133,7 @@ seed("store", "empty", [2], [0, 1])
 seed("store", "two_superblocks", [3], [1, 1, 1, 0, 9], [1, 2, 1, 0, 10])
 
 moment = [0, 4, 0x12, 0, 1, 1]
-seed("catchup", "moment", [0], moment, [0x18, 2, 0x21, 1, 200, 2, 0, 0, 0], [0x19, 0, 0, 0], [0x1f] * 4, moment, [0x19, 0, 0, 0], [0x1f] * 3)
+seed("catchup", "moment", [0], moment, [0x18, 2, 0x21, 1, 200, 2, 0, 0, 0], outlines, [0, 0, 0], [0x1f] * 4, moment, outlines, [0, 0, 0], [0x1f] * 3)
 seed("table", "goes_back", [6])
 seed("table", "other_page", [7], [1, 0, 0, 9])
 seed("table", "part", [0x14], [0], [1, 128, 0, 2])

@@ -63,8 +63,6 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
     memcpy(secrets->time_server.address, boot->time_server, sizeof secrets->time_server.address);
     enum status ssh =
         disk_read_ssh(node_path(path, recovery->survivors.node, "boot.conf"), &secrets->ssh);
-    secrets->is_finalized =
-        disk_is_finalized(store_superblock(store_file_store(recovery->source.file)));
     int error = ssh == STATUS_IO_ERROR ? EIO : secrets_draw(secrets, cluster->members);
     error = error != 0 ? error : secrets_draw_history(&secrets->network);
     FOR_EACH_NODE (node, cluster->members) {

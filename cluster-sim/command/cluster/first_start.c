@@ -68,9 +68,7 @@ bool first_start_read(const struct cluster *cluster, unsigned node, struct boot_
         return false;
     }
     *first = (struct boot_first){
-        .magic = BOOT_FIRST_MAGIC,
-        .version = disk_is_finalized(&superblock) ? BOOT_FIRST_VERSION_FINAL : BOOT_FIRST_VERSION,
-        .bytes = sizeof *first};
+        .magic = BOOT_FIRST_MAGIC, .version = BOOT_FIRST_VERSION, .bytes = sizeof *first};
     memcpy(first->cluster_id, cluster->id, sizeof first->cluster_id);
     for (unsigned at = 0; at < cluster_size(cluster); at++) {
         first->incarnations[at] = incarnation_of(&superblock, at);

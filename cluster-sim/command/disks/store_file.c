@@ -258,7 +258,7 @@ static enum status open_store(struct store_file *file, char reason[REASON_BYTES_
 {
     enum store_disk disk = STORE_DISK_FAILED;
     enum status status = store_open(file->store, &disk, reason);
-    seal_keys_allow_aegis(&file->keys, disk_is_finalized(store_superblock(file->store)));
+    seal_keys_allow_aegis(&file->keys, true);
     if (status != STATUS_OK || disk == STORE_DISK_OK) {
         return status;
     }

@@ -26,7 +26,6 @@ static struct disk_superblock superblock_of(const struct world_source *source, u
             superblock.map_root = holder.root;
         }
     }
-    superblock.version = disk_version(disk_is_finalized(below), false);
     superblock.sequence = below->sequence;
     superblock.epoch = source->record.epoch;
     superblock.digest = source->digest;

@@ -218,7 +218,6 @@ static enum outcome build_folder(const struct create_options *options, const cha
     cores_warn_local(&cluster);
     struct cluster_secrets secrets = {.heartbeat_ms = options->heartbeat_ms, .election_timeout_ms = options->election_timeout_ms,
                                       .timers_fixed = options->timers_fixed,
-                                      .is_finalized = true,
                                       .time_server = options->time_server,
                                       .network = hosts_boot_network(&options->hosts)};
     sigset_t before;

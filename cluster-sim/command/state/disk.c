@@ -350,7 +350,6 @@ static void first_block(const struct cluster *cluster, const struct cluster_secr
             .raft_id = raft_id_make(member, secrets->incarnations[member - 1]),
             .role = DISK_ROLE_VOTER};
     }
-    superblock.version = disk_version(secrets->is_finalized, false);
     struct seal_keys keys;
     seal_keys_derive(&keys, secrets->sealing_key, cluster->id);
     seal_superblock(&keys, &superblock);

@@ -22,7 +22,6 @@ struct cluster_secrets {
     uint32_t heartbeat_ms;
     uint32_t election_timeout_ms;
     bool timers_fixed;
-    bool is_finalized;              /* its first disks (replicate/node/node_finalize.h) */
     struct boot_ssh ssh;            /* ssh_keys.h */
     struct boot_network network;    /* zeros: nodes and world share a network of their own */
     struct time_server time_server;

@@ -126,9 +126,7 @@ static void adopt_blank_disk(struct node *node)
 static void begin_cluster(struct node *node)
 {
     node_log(node, LOG_WARNING, "first start: this node's disk may start the cluster");
-    if (store_begin(node->store, node->first->incarnations, node->boot->node_count) != STATUS_OK ||
-        (node->first->version == BOOT_FIRST_VERSION_FINAL &&
-         store_finalize(node->store) != STATUS_OK)) {
+    if (store_begin(node->store, node->first->incarnations, node->boot->node_count) != STATUS_OK) {
         node_stand_aside(node, STORE_DISK_FAILED, "the disk cannot be written");
     }
 }
@@ -164,6 +162,8 @@ void node_open_disk(struct node *node)
         node_await_repair(node, why);
     } else if (disk != STORE_DISK_OK) {
         node_stand_aside(node, disk, "%s", why);
+    } else if (store_finalize(node->store) != STATUS_OK) {
+        node_stand_aside(node, STORE_DISK_FAILED, "the superblock cannot be written again");
     }
 }
 

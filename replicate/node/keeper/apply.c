@@ -212,7 +212,6 @@ enum status keeper_apply(struct node *node, uint64_t index, uint64_t term,
     if (status == STATUS_OK) {
         take_list(node, list);
         keeper->list_index = index;
-        keeper->retention_index = retention_is_set(list) ? index : keeper->retention_index;
         keeper->speaks = true;
         keeper->submitted = keeper->holds = false;
     }

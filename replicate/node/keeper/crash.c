@@ -56,7 +56,7 @@ int64_t keeper_crash_point(struct node *node, uint64_t epoch, uint64_t spared)
     if (newest != NULL && newest->epoch >= epoch) {
         return result_of(node, newest->number);
     }
-    if (world.only_looked_at || keeper_older_node(node) != 0) {
+    if (world.only_looked_at) {
         return -ABI_ENOSYS;
     }
     if (replaced != NULL && replaced->number == spared) {

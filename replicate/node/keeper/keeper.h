@@ -19,10 +19,10 @@
 
 /* NODE_MESSAGE_MOMENTS: what the sender's disk has. */
 struct keeper_report {
-    uint64_t plain_index; /* checkpoint index if it has no restore points (format 2), else 0 */
+    uint64_t reserved; /* sent as 0, and ignored */
     /* Of the images, then zeros. They ascend, but a leader lists the target of a rewind last, and
-     * twice if there is room. Older releases read them as a set. The damaged images follow the
-     * first zero, where those releases stop; the newest is left out if there is no room. */
+     * twice if there is room. The damaged images follow the first zero; the newest is left out if
+     * there is no room. */
     uint32_t numbers[MOMENTS_MAX];
 };
 
@@ -103,7 +103,6 @@ struct keeper {
     uint64_t every_ms; /* how long ten minutes of the schedule last; 0: ten minutes */
     uint64_t look_ns, expiry_ns;
     uint64_t newest_since_ns; /* since when this node has known the newest restore point */
-    uint64_t retention_index; /* of the last entry whose list had a retention */
     uint64_t failed_token;
     enum status failure;
     const char *failure_reason;
@@ -187,11 +186,6 @@ unsigned keeper_holders(const struct node *node, uint32_t moment);
 bool keeper_most_hold(const struct node *node, uint32_t point); /* of the voters */
 /* Has node `number` every image that this node or a linked one has? */
 bool keeper_node_holds_all(const struct node *node, unsigned number);
-/* Could an older release use this node's disk? And those of all nodes? */
-bool keeper_disk_plain(const struct node *node);
-bool keeper_all_plain(const struct node *node);
-/* A connected node without support for restore points, or 0. */
-unsigned keeper_older_node(const struct node *node);
 void keeper_peers_tick(struct node *node);
 /* The link to `peer` has begun or ended. */
 void keeper_peer_changed(struct node *node, unsigned peer);

@@ -193,12 +193,8 @@ static void drop_step(struct node *node)
         const bool is_short = store_points_slots(node->store) > store_points_slots_max(node->store);
         keeper_trim(node, list);
         list->short_ms = is_short ? time_of(node).wall_ns / MS : list->short_ms;
-    } else if (keeper->request.number != 0) {
-        moment_list_remove(list, keeper->request.number);
     } else {
-        while (list->count > 0 && moment_list_named(list) == 0) {
-            moment_list_remove(list, list->moments[0].number);
-        }
+        moment_list_remove(list, keeper->request.number);
     }
     if (list->count == keeper->list.count || submit(node, epoch)) {
         report_drops(node);
@@ -342,15 +338,6 @@ static void rewind_step(struct node *node)
 
 /* -- what is asked for -- */
 
-/* Older nodes stop at the first such entry, so it waits until none can be in the cluster. A crash
- * point cannot wait for an absent node. */
-static bool all_know_restore_points(const struct node *node)
-{
-    return !moment_list_is_blank(&node->keeper.list) ||
-           (node_capabilities(node) & CAPABILITY_MOMENTS) != 0 ||
-           node->keeper.request.moment.kind == MOMENT_BEFORE_CRASH;
-}
-
 /* Why `request` cannot be done; OK: it can. */
 static enum status judge(const struct node *node, const struct keeper_request *request,
                          const char **reason)
@@ -360,17 +347,6 @@ static enum status judge(const struct node *node, const struct keeper_request *r
     if (request->kind == REQUEST_REWIND && restore_point_in(list, request->number) == NULL) {
         *reason = "there is no such restore point";
         return STATUS_NOT_FOUND;
-    }
-    if (request->kind == REQUEST_KEEP && !all_know_restore_points(node)) {
-        *reason = keeper_older_node(node) != 0
-                      ? "a node runs a release that knows no restore points: upgrade it first"
-                      : "the first restore point needs all nodes, and one is away: start it first";
-        return STATUS_UNSUPPORTED;
-    }
-    if (request->kind == REQUEST_RETAIN && !retention_is_set(list) &&
-        (node_capabilities(node) & CAPABILITY_RETENTION) == 0) {
-        *reason = "a node is down, or runs a release before 0.14: start or upgrade it first";
-        return STATUS_UNSUPPORTED;
     }
     if (named && moment_list_named(list) == MOMENTS_NAMED_MAX) {
         *reason = "no more restore points can have a name: drop one first";
@@ -382,11 +358,6 @@ static enum status judge(const struct node *node, const struct keeper_request *r
         *reason = "there is no world yet";
     } else if (named && moment_list_find_name(list, request->moment.name) != NULL) {
         *reason = "a restore point has this name already: drop it, or choose another name";
-    } else if (request->kind == REQUEST_DROP && request->number == 0 &&
-               moment_list_named(list) > 0) {
-        *reason = "some restore points have names: drop each of these first";
-    } else if (request->kind == REQUEST_DROP && request->number == 0 && retention_is_set(list)) {
-        *reason = "the retention is not the default: reset it first";
     }
     return *reason != NULL ? STATUS_REFUSED : STATUS_OK;
 }
@@ -426,8 +397,7 @@ static bool restore_point_is_due(const struct node *node, const struct world_fac
 {
     const struct keeper *keeper = &node->keeper;
     const struct moment_list *list = &keeper->list;
-    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at ||
-        !all_know_restore_points(node)) {
+    if (world->life != WORLD_LIFE_RUNNING || world->only_looked_at) {
         return false;
     }
     const struct moment *last = crash_points_newest_other(list);
@@ -486,7 +456,7 @@ static bool is_given_up(const struct node *node)
     const struct keeper_request *request = &node->keeper.request;
     bool forgotten = request->step != REWIND_KEPT &&
                      node_now_ns(node) - request->asked_ns > (uint64_t)MOMENTS_REQUEST_MS * MS;
-    return forgotten || node_move_deadline_ns(node) != UINT64_MAX || !all_know_restore_points(node);
+    return forgotten || node_move_deadline_ns(node) != UINT64_MAX;
 }
 
 void keeper_leader_tick(struct node *node)

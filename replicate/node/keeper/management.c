@@ -34,16 +34,6 @@ static void say_restore_point(const struct node *node, const struct node_answer 
              moment->kind == MOMENT_NAMED ? moment->name : "-");
 }
 
-/* As `format` in include/management.h. */
-static int disk_format(const struct node *node)
-{
-    if (retention_is_set(store_moments(node->store)) ||
-        node->keeper.retention_index > store_checkpoint(node->store)->raft_index) {
-        return 4;
-    }
-    return keeper_disk_plain(node) ? 2 : 3;
-}
-
 static void command_list(const struct node *node, const struct node_answer *answer)
 {
     const struct keeper *keeper = &node->keeper;
@@ -55,13 +45,13 @@ static void command_list(const struct node *node, const struct node_answer *answ
         damaged_rows |= (uint64_t)keeper_is_damaged(node, keeper->list.moments[row].number) << row;
     }
     node_say(answer,
-             "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format %d older %u "
+             "moments count %u takes %llu room %llu short_ms %llu every_ms %llu format 3 older 0 "
              "counting %d every_min %u keep_min %u damaged_rows %llu",
              (unsigned)keeper->list.count, (ull)store_points_slots(node->store) * STORE_BLOCK_BYTES,
              (ull)store_points_slots_max(node->store) * STORE_BLOCK_BYTES, (ull)short_ms,
-             (ull)keeper_every_ms(keeper), disk_format(node), keeper_older_node(node),
-             keeper_counts(node) ? 1 : 0, (unsigned)retention.every_minutes,
-             (unsigned)retention.keep_minutes, (ull)damaged_rows);
+             (ull)keeper_every_ms(keeper), keeper_counts(node) ? 1 : 0,
+             (unsigned)retention.every_minutes, (unsigned)retention.keep_minutes,
+             (ull)damaged_rows);
     for (uint32_t row = 0; row < keeper->list.count; row++) {
         say_restore_point(node, answer, &keeper->list.moments[row]);
     }
@@ -181,19 +171,8 @@ static void command_keep(struct node *node, const struct node_answer *answer,
 static void command_drop(struct node *node, const struct node_answer *answer,
                          const struct keeper_request *request)
 {
-    struct keeper *keeper = &node->keeper;
-    bool all = request->number == 0;
-    if (all ? !moment_list_is_blank(&keeper->list)
-            : restore_point_in(&keeper->list, request->number) != NULL) {
-        ask(node, answer, request, "dropped 0");
-        return;
-    }
-    if (all) { /* none may be on its way, or come soon */
-        keeper->empty_since_ns = node_now_ns(node);
-    }
-    bool done = !all || (keeper->request.kind == REQUEST_NONE && !keeper->submitted &&
-                         keeper_all_plain(node));
-    ask(node, answer, NULL, done ? "dropped 1" : "dropped 0");
+    const bool exists = restore_point_in(&node->keeper.list, request->number) != NULL;
+    ask(node, answer, exists ? request : NULL, exists ? "dropped 0" : "dropped 1");
 }
 
 /* It is done when the checkpoint has it, as the command reads a stopped cluster's from there. */
@@ -283,7 +262,7 @@ static struct keeper_request read_request(char *const *words, unsigned count)
             request.kind = REQUEST_RETAIN;
         }
     } else if (count == 3 && strcmp(words[1], "drop") == 0) {
-        if (strcmp(words[2], "all") == 0 || read_restore_point(words[2], &request)) {
+        if (read_restore_point(words[2], &request)) {
             request.kind = REQUEST_DROP;
         }
     }
@@ -310,7 +289,7 @@ void keeper_command(struct node *node, const struct node_answer *answer, char *t
     } else if (request.kind == REQUEST_NONE) {
         node_fail(answer, STATUS_INVALID,
                   "this is none of: moments, moments every MS, moments keep TOKEN NAME, moments "
-                  "drop NUMBER|all, moments hold|release TOKEN NUMBER, "
+                  "drop NUMBER, moments hold|release TOKEN NUMBER, "
                   "moments retention EVERY KEEP, rewind TOKEN NUMBER [discard]");
     } else if (node_blocked_lacks_present(node)) {
         command_without_present(node, answer, &request);

@@ -4,16 +4,6 @@
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
 
-static bool knows_restore_points(const struct node *node, unsigned peer)
-{
-    return (node_peer_capabilities(node, peer) & CAPABILITY_MOMENTS) != 0;
-}
-
-static bool is_older(const struct node *node, unsigned peer)
-{
-    return peers_is_up(node->peers, peer, PEERS_LANE_RAFT) && !knows_restore_points(node, peer);
-}
-
 bool keeper_node_holds(const struct node *node, unsigned number, uint32_t moment)
 {
     if (number == node->boot->node_number) {
@@ -76,34 +66,6 @@ bool keeper_node_holds_all(const struct node *node, unsigned number)
     return true;
 }
 
-bool keeper_disk_plain(const struct node *node)
-{
-    return moment_list_is_blank(&node->keeper.list) &&
-           moment_list_is_blank(store_moments(node->store)) &&
-           node->keeper.list_index <= store_checkpoint(node->store)->raft_index;
-}
-
-bool keeper_all_plain(const struct node *node)
-{
-    const struct keeper *keeper = &node->keeper;
-    bool plain = keeper_disk_plain(node);
-    FOR_EACH_NODE (peer, keeper->speaks ? node_peers(node) : 0) {
-        uint64_t index = keeper->reports[peer].plain_index;
-        plain = plain && (is_older(node, peer) || (index != 0 && index >= keeper->list_index));
-    }
-    return plain;
-}
-
-unsigned keeper_older_node(const struct node *node)
-{
-    FOR_EACH_NODE (peer, node_peers(node)) {
-        if (is_older(node, peer)) {
-            return peer;
-        }
-    }
-    return 0;
-}
-
 /* -- reports -- */
 
 static uint32_t rewind_target_of(const struct keeper_report *report)
@@ -148,7 +110,7 @@ static void note_own(struct node *node)
     }
     keeper->stamp = stamp;
     keeper->targets[node->boot->node_number] = target;
-    struct keeper_report own = {.plain_index = keeper_disk_plain(node) ? index : 0};
+    struct keeper_report own = {0};
     uint32_t count = 0;
     for (uint32_t row = 0; row < list->count; row++) {
         const uint32_t number = list->moments[row].number;
@@ -175,7 +137,7 @@ static void report(struct node *node)
 {
     struct keeper *keeper = &node->keeper;
     FOR_EACH_NODE (peer, node_peers(node)) {
-        if (!keeper->told[peer] && knows_restore_points(node, peer)) {
+        if (!keeper->told[peer]) {
             keeper->told[peer] =
                 peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_MOMENTS,
                            (const uint8_t *)&keeper->own, sizeof keeper->own, NULL, 0) == STATUS_OK;

@@ -22,8 +22,7 @@ static bool stays(const struct node *node, const struct roster_head *next, unsig
     return keeps_key(node, next, number) && node_set_has(roster_staying(next), number);
 }
 
-/* Does `next` replace or remove a node that is down or behind? That cannot wait until all nodes
- * have shown their release. One that returns with an older one gets no links until its upgrade. */
+/* Does `next` replace or remove a node that is down or behind? That cannot wait for all nodes. */
 static bool is_repair(const struct node *node, const struct roster_head *next)
 {
     const node_set unready = node_peers(node) & ~group_ready(node->group);
@@ -78,9 +77,6 @@ static const char *check_content(const struct node *node, const struct roster *n
     if (refusal != NULL) {
         return refusal;
     }
-    if (!node_finalized(node) && !is_repair(node, &next->head)) {
-        return "the last upgrade is not finalized: eidolon upgrade DIR --finalize";
-    }
     return keeps_key(node, &next->head, node->boot->node_number)
                ? check_secrets(node, next)
                : check_own_new_key(node, &next->head);
@@ -108,11 +104,6 @@ static enum status check_peers(const struct node *node, const struct roster *nex
     const char *need = why_all_are_needed(node, next);
     FOR_EACH_NODE (peer, node_peers(node) & roster_members(&next->head)) {
         const bool is_linked = peers_is_up(node->peers, peer, PEERS_LANE_RAFT);
-        if (is_linked && (node_peer_capabilities(node, peer) & CAPABILITY_ROSTER) == 0) {
-            (void)snprintf(reason, REASON_BYTES_MAX,
-                           "node %u runs a release before 0.14: eidolon upgrade DIR", peer);
-            return STATUS_REFUSED;
-        }
         const bool is_current =
             is_linked && node->roster.state->peer_generations[peer] == node->roster.head.generation;
         if (need != NULL && !is_current && stays(node, &next->head, peer)) {
@@ -138,17 +129,6 @@ static enum status check_cluster(const struct node *node, const struct roster *n
     return check_peers(node, next, reason);
 }
 
-/* For a repair that has passed all other checks, so the connected majority knows rosters. It
- * follows when it connects again. Returns BUSY: the next request finds the node finalized. */
-static enum status finalize_first(struct node *node, char reason[REASON_BYTES_MAX])
-{
-    const enum status status = node_majority(node) ? node_finalize(node) : STATUS_BUSY;
-    (void)snprintf(reason, REASON_BYTES_MAX, "%s",
-                   status == STATUS_IO_ERROR ? "the leader's disk cannot be written"
-                                             : "the cluster is being finalized");
-    return STATUS_BUSY;
-}
-
 /* --- The entry --- */
 
 static uint64_t current_term(const struct node *node)
@@ -171,10 +151,7 @@ enum status node_roster_propose(struct node *node, char reason[REASON_BYTES_MAX]
         (void)snprintf(reason, REASON_BYTES_MAX, "%s", refusal);
         return STATUS_REFUSED;
     }
-    enum status status = check_cluster(node, &state->proposal, reason);
-    if (status == STATUS_OK && !node_finalized(node)) {
-        status = finalize_first(node, reason);
-    }
+    const enum status status = check_cluster(node, &state->proposal, reason);
     state->proposed_until_ns = status == STATUS_OK ? node_now_ns(node) + PROPOSAL_NS : 0;
     node_roster_submit_tick(node);
     return status;

@@ -2,28 +2,17 @@
 #include "consensus/message_types.h"
 #include "replicate/node/roster/private.h"
 
-static bool knows_rosters(const struct peers_hello *hello)
-{
-    return (release_hello_of(hello->flags).capabilities & CAPABILITY_ROSTER) != 0;
-}
-
-bool node_roster_accepts(const struct node *node, const struct peers_hello *hello)
-{
-    return node->roster.head.generation == 0 || knows_rosters(hello);
-}
-
 static void send_roster(struct node *node, unsigned peer, unsigned lane)
 {
     const struct roster *roster = &node->roster.state->current;
-    const struct peers_hello *hello = peers_hello_of(node->peers, peer, lane);
-    if (hello == NULL || roster->head.generation == 0 || !node_takes_part(node)) {
+    if (!peers_is_up(node->peers, peer, lane) || roster->head.generation == 0 || !node_takes_part(node)) {
         return;
     }
     struct roster_message header = {.generation = roster->head.generation};
     const struct peers_span body = {roster, sizeof *roster};
     seal_members(&node->keys, roster, sizeof *roster, header.tag);
-    if (!knows_rosters(hello) || peers_send(node->peers, peer, lane, NODE_MESSAGE_ROSTER, &header,
-                                            sizeof header, &body, 1) != STATUS_OK) {
+    if (peers_send(node->peers, peer, lane, NODE_MESSAGE_ROSTER, &header, sizeof header, &body,
+                   1) != STATUS_OK) {
         peers_reset_lane(node->peers, peer, lane);
     }
 }

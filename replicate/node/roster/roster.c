@@ -122,7 +122,6 @@ enum status node_roster_create(struct node *node)
     state->broadcast.keys = &node->keys;
     state->broadcast.own = &state->current;
     node->roster.state = state;
-    node->release.capabilities |= CAPABILITY_ROSTER;
     roster_initial(&node->roster.head, node->boot, NULL);
     return STATUS_OK;
 }

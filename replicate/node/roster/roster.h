@@ -40,8 +40,6 @@ uint64_t node_roster_deadline_ns(const struct node *node);
 
 /* --- peers.c: links and broadcasts --- */
 
-/* False: the peer's release knows no rosters, and this node has one. */
-bool node_roster_accepts(const struct node *node, const struct peers_hello *hello);
 /* Before anything else is sent on the lane. */
 void node_roster_peer_up(struct node *node, unsigned peer, unsigned lane);
 /* NODE_MESSAGE_ROSTER. INVALID, CORRUPT, REFUSED: the lane must end. */

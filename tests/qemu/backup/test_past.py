@@ -185,7 +185,7 @@ class WholeWorld(Moments):
 
     def test_keep_and_rewind_are_done_once_whoever_dies(self):
         cluster = self.cluster
-        cluster.command("history", "keep", "first")  # this one needs all nodes
+        cluster.command("history", "keep", "first")
         for turn in range(REWINDS):
             pause_s, of_host = 0.05 + 0.037 * (turn % 11), turn % 3 != 2
             cluster.execute(f"root.data = bytes([{turn % 200 + 1}]) * 2_000_000")

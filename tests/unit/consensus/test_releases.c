@@ -1,5 +1,5 @@
-/* Whole nodes of different releases in one cluster: what they tell each other, and when something
- * new may be used. */
+/* Whole nodes of different releases in one cluster: who gets a link, whose verdicts count, and
+ * when a capability may be used. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,9 +11,11 @@
 
 #include "tests/unit/support/node_cluster.h"
 
-enum { TURNS = 20000, CAPABILITY_NEW = 1u << 5, CAPABILITY_OF_ONE = 1u << 31 };
+enum { TURNS = 20000, WATCH_TURNS = 3000, CAPABILITY_NEW = 1u << 30, CAPABILITY_OF_ONE = 1u << 31 };
 
-static const struct release_hello release_0_1 = {0};
+static const struct release_hello previous = {RELEASE_PREVIOUS_MAJOR, RELEASE_PREVIOUS_MINOR, 0,
+                                              CAPABILITIES_CONSTANT};
+static const struct release_hello too_old = {0, 16, 9, CAPABILITIES_CONSTANT};
 static struct nodes *nodes;
 
 /* A node of another release starts: it tells that one from its first link on. */
@@ -76,12 +78,6 @@ static bool all_may_use_new(const struct nodes *all)
     return true;
 }
 
-static bool nobody_may_use_new(const struct nodes *all)
-{
-    (void)all;
-    return !anyone_may_use(CAPABILITY_NEW);
-}
-
 static char answer[4096];
 
 static void keep_answer(void *context, const char *line)
@@ -117,39 +113,21 @@ static void test_nothing_new_is_used_while_a_node_is_away(void **state)
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
 }
 
-static void test_an_old_node_that_joins_later_ends_the_use_and_is_a_full_member(void **state)
+static void test_the_previous_release_is_a_full_member(void **state)
 {
     (void)state;
-    assert_true(nodes_run(nodes, TURNS, all_may_use_new));
-    restart_as(3, release_0_1);
-    assert_true(nodes_run(nodes, 10, nobody_may_use_new)); /* the others hear that it is gone */
-    for (unsigned turn = 0; turn < 2000; turn++) {
-        nodes_turn(nodes);
-        assert_false(anyone_may_use(CAPABILITY_NEW));
-    }
+    restart_as(3, previous);
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    assert_non_null(strstr(status_of(1), "release 0.1 "));
+    assert_non_null(strstr(status_of(1), "release " RELEASE_PREVIOUS_TEXT " "));
 }
 
 static void test_a_later_release_with_unknown_bits_is_a_full_member(void **state)
 {
     (void)state;
-    restart_as(2, (struct release_hello){255, 255, 255, ~(uint32_t)CAPABILITY_FINALIZED});
+    restart_as(2, (struct release_hello){255, 255, 255, UINT32_MAX});
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
     assert_non_null(strstr(status_of(1), "release 255.255.255 "));
-}
-
-static const char *finalize(unsigned number)
-{
-    answer[0] = '\0';
-    node_management_line(nodes->node[number].node, "finalize", 8, keep_answer, NULL);
-    return answer;
-}
-
-static bool is_finalized(unsigned number)
-{
-    return node_finalized(nodes->node[number].node);
 }
 
 static void run_until_whole(void)
@@ -160,49 +138,110 @@ static void run_until_whole(void)
     assert_true(nodes->committed > committed);
 }
 
-static void test_finalize_is_refused_with_an_absent_or_older_node(void **state)
+static void assert_no_link_to(unsigned number)
 {
-    (void)state;
-    nodes_power_cut(&nodes->node[3]);
-    assert_true(nodes_run(nodes, TURNS, nobody_may_use_new));
-    assert_non_null(strstr(finalize(1), "error REFUSED"));
-    power_on_as(3, release_0_1);
-    run_until_whole();
-    assert_non_null(strstr(finalize(1), "error REFUSED"));
-    assert_false(is_finalized(1) || is_finalized(2) || is_finalized(3));
-}
-
-static void test_finalize_survives_a_power_failure_and_reaches_a_node_that_was_down(void **state)
-{
-    (void)state;
-    assert_true(nodes_run(nodes, TURNS, all_may_use_new));
-    assert_string_equal(finalize(1), "ok\n");
-    nodes_power_cut(&nodes->node[3]);
-    restart_as(1, release_hello_own());
-    run_until_whole();
-    assert_true(is_finalized(1) && is_finalized(2));
-    nodes_power_on(&nodes->node[3]);
-    assert_false(is_finalized(3));
-    run_until_whole();
-    assert_true(is_finalized(3));
-}
-
-static void test_a_finalized_node_has_no_link_to_an_older_one(void **state)
-{
-    (void)state;
-    assert_true(nodes_run(nodes, TURNS, all_may_use_new));
-    assert_string_equal(finalize(1), "ok\n");
-    restart_as(3, release_0_1);
-    for (unsigned turn = 0; turn < 1000; turn++) {
+    const struct peers *peers = nodes->node[number % 3 + 1].node->peers;
+    for (unsigned turn = 0; turn < WATCH_TURNS; turn++) {
         nodes_turn(nodes);
-        for (unsigned number = 1; number <= 2; number++) {
-            const struct peers *peers = nodes->node[number].node->peers;
-            assert_false(is_finalized(number) && (peers_is_up(peers, 3, PEERS_LANE_RAFT) ||
-                                                  peers_is_up(peers, 3, PEERS_LANE_BULK)));
-        }
+        assert_false(peers_is_up(peers, number, PEERS_LANE_RAFT));
+        assert_false(peers_is_up(peers, number, PEERS_LANE_BULK));
     }
-    assert_true(is_finalized(2));
+}
+
+static uint64_t incarnation_of(unsigned number)
+{
+    return store_superblock(nodes->node[number].node->store)->incarnation;
+}
+
+static void test_an_older_release_gets_no_link_and_keeps_its_disk(void **state)
+{
+    (void)state;
+    const uint64_t incarnation = incarnation_of(3);
+    restart_as(3, too_old);
+    assert_no_link_to(3);
     assert_non_null(nodes_host(nodes));
+    assert_true(nodes_said(&nodes->node[1], "its release is older than " RELEASE_PREVIOUS_TEXT));
+    restart_as(3, release_hello_own());
+    run_until_whole();
+    assert_int_equal(incarnation_of(3), incarnation);
+}
+
+/* Node 3 is off, with a disk that the others know to be outdated. Returns its incarnation. */
+static uint64_t put_back_old_disk(void)
+{
+    struct nodes_node *node = &nodes->node[3];
+    const uint64_t incarnation = incarnation_of(3);
+    uint8_t *copy = test_malloc(NODES_DISK_BYTES);
+    nodes_power_cut(node);
+    memcpy(copy, node->fake.disk.durable, NODES_DISK_BYTES);
+    nodes_power_on(node);
+    run_until_whole();
+    nodes_power_cut(node);
+    memcpy(node->fake.disk.durable, copy, NODES_DISK_BYTES);
+    memcpy(node->fake.disk.current, copy, NODES_DISK_BYTES);
+    test_free(copy);
+    return incarnation;
+}
+
+static void test_an_older_release_with_a_stale_disk_is_not_told_so(void **state)
+{
+    (void)state;
+    const uint64_t incarnation = put_back_old_disk();
+    power_on_as(3, too_old);
+    assert_no_link_to(3);
+    assert_int_equal(incarnation_of(3), incarnation);
+    assert_true(nodes_serving(&nodes->node[3]));
+}
+
+/* Nodes 1 and 2 tell it on new links, and keep the one between them. */
+static void make_majority_too_old(void)
+{
+    nodes->node[1].node->release = nodes->node[2].node->release = too_old;
+}
+
+static void test_an_older_majority_makes_no_damaged_node_erase_its_disk(void **state)
+{
+    (void)state;
+    const uint64_t incarnation = incarnation_of(3);
+    node_await_repair(nodes->node[3].node, "a test says so");
+    make_majority_too_old();
+    assert_no_link_to(3);
+    assert_true(nodes_said(&nodes->node[3], "will give it everything again"));
+    assert_int_equal(incarnation_of(3), incarnation);
+}
+
+static void test_an_older_majority_dismisses_no_node(void **state)
+{
+    (void)state;
+    const uint64_t incarnation = put_back_old_disk();
+    make_majority_too_old();
+    nodes_power_on(&nodes->node[3]);
+    assert_no_link_to(3);
+    assert_true(nodes_said(&nodes->node[3], "its disk is older than what is known of it"));
+    assert_int_equal(incarnation_of(3), incarnation);
+    assert_true(nodes_serving(&nodes->node[3]));
+}
+
+static void test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened(void **state)
+{
+    (void)state;
+    struct nodes_node *node = &nodes->node[3];
+    struct disk_superblock superblock = *store_superblock(node->node->store);
+    superblock.version = DISK_VERSION_OLDEST;
+    seal_superblock(&node->node->keys, &superblock);
+    nodes_power_cut(node);
+    for (size_t at = 0; at < 2 * DISK_BLOCK_BYTES; at += DISK_BLOCK_BYTES) {
+        memcpy(node->fake.disk.durable + at, &superblock, sizeof superblock);
+        memcpy(node->fake.disk.current + at, &superblock, sizeof superblock);
+    }
+    nodes_power_on(node);
+    for (size_t at = 0; at < 2 * DISK_BLOCK_BYTES; at += DISK_BLOCK_BYTES) {
+        struct disk_superblock found;
+        memcpy(&found, node->fake.disk.durable + at, sizeof found);
+        assert_int_equal(found.version, DISK_VERSION);
+    }
+    run_until_whole();
+    assert_int_equal(incarnation_of(3), superblock.incarnation);
 }
 
 int main(void)
@@ -211,11 +250,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_what_all_nodes_have_may_be_used_and_what_one_has_may_not),
         TEST(test_nothing_new_is_used_while_a_node_is_away),
-        TEST(test_an_old_node_that_joins_later_ends_the_use_and_is_a_full_member),
+        TEST(test_the_previous_release_is_a_full_member),
         TEST(test_a_later_release_with_unknown_bits_is_a_full_member),
-        TEST(test_finalize_is_refused_with_an_absent_or_older_node),
-        TEST(test_finalize_survives_a_power_failure_and_reaches_a_node_that_was_down),
-        TEST(test_a_finalized_node_has_no_link_to_an_older_one),
+        TEST(test_an_older_release_gets_no_link_and_keeps_its_disk),
+        TEST(test_an_older_release_with_a_stale_disk_is_not_told_so),
+        TEST(test_an_older_majority_makes_no_damaged_node_erase_its_disk),
+        TEST(test_an_older_majority_dismisses_no_node),
+        TEST(test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

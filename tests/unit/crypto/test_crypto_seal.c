@@ -209,7 +209,7 @@ static void test_seal_superblock_and_vote_of_another_version_are_unknown(void **
     (void)state;
     struct seal_keys keys;
     struct disk_superblock superblock = make_superblock(&keys);
-    superblock.version = DISK_VERSION_ROSTER_TABLE + 1;
+    superblock.version = DISK_VERSION_NEWEST + 1;
     superblock.checksum = hash64(DISK_MAGIC, &superblock, offsetof(struct disk_superblock, checksum));
     assert_int_equal(seal_check_superblock(&keys, &superblock), STATUS_UNKNOWN_VERSION);
     struct disk_vote vote;

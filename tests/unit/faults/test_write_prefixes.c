@@ -146,10 +146,10 @@ static void assert_has_its_moments(void)
 {
     const struct moment_list *list = store_moments(reader->store);
     assert_int_equal(hash_of_list(list), list_hashes[store_checkpoint(reader->store)->epoch]);
-    for (size_t block = 0; block < 2; block++) { /* no older release finds one that it would take */
+    for (size_t block = 0; block < 2; block++) {
         struct disk_superblock superblock;
         memcpy(&superblock, reader->fake.disk.current + block * DISK_BLOCK_BYTES, sizeof superblock);
-        assert_true(superblock.version == (list->count > 0 ? DISK_VERSION_TABLE : DISK_VERSION) || seal_check_superblock(&reader->keys, &superblock) != STATUS_OK);
+        assert_true(superblock.version == DISK_VERSION + (list->count > 0) || seal_check_superblock(&reader->keys, &superblock) != STATUS_OK);
     }
     if (list->count > 0) {
         assert_int_equal(past_read(reader, list->moments[moments_read++ % list->count].number), STATUS_OK);

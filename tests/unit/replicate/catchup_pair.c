@@ -7,7 +7,6 @@
 
 #include <cmocka.h>
 
-#include "consensus/release_hello.h"
 #include "include/abi.h"
 #include "tests/unit/support/store_survey.h"
 
@@ -58,8 +57,6 @@ enum status peers_send(struct peers *peers, unsigned peer, unsigned lane, uint8_
     (void)peer;
     assert_int_equal(lane, PEERS_LANE_BULK);
     assert_true(header_bytes <= PEERS_HEADER_BYTES_MAX);
-    assert_true(type < CATCHUP_OFFER ||
-                (release_hello_of(peers->hello.flags).capabilities & CAPABILITY_PAGING) != 0);
     if (!peers->up) {
         return STATUS_CLOSED;
     }
@@ -132,11 +129,7 @@ static struct node *node_create(unsigned self, unsigned other)
     fake_machine_init(&node->fake, self, PAGES, DISK);
     node->self = self;
     node->delta_buffer = malloc(DELTA_BYTES_MAX);
-    const struct release_hello release = release_hello_own();
-    node->peers = (struct peers){
-        .self = self,
-        .up = true,
-        .hello = {.raft_id = raft_id_of(other), .flags = release_hello_flags(&release)}};
+    node->peers = (struct peers){.self = self, .up = true, .hello = {.raft_id = raft_id_of(other)}};
     node->group.facts = (struct group_facts){.raft_id = raft_id_of(self), .term = 5, .leader_id = raft_id_of(LEADER)};
     struct store_config store_config = {
         .machine = &node->fake.machine, .keys = &node->keys, .node_number = self, .world_pages_max = PAGES,
@@ -232,15 +225,6 @@ int pair_set_up(void **state)
         write_page(leader, page * 3, page + 1);
     }
     make_checkpoint(leader);
-    return 0;
-}
-
-int pair_set_up_older(void **state)
-{
-    struct release_hello release = release_hello_own();
-    release.capabilities &= ~(uint32_t)CAPABILITY_PAGING;
-    (void)pair_set_up(state);
-    leader->peers.hello.flags = follower->peers.hello.flags = release_hello_flags(&release);
     return 0;
 }
 

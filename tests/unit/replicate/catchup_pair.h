@@ -61,8 +61,6 @@ extern struct node *leader, *follower;
 
 /* For cmocka, around each test: both nodes anew, the leader with 600 pages and a checkpoint of them, the follower blank. */
 int pair_set_up(void **state);
-/* The same, and each takes the other for release 0.6, which needs the hashes of all pages. */
-int pair_set_up_older(void **state);
 int pair_tear_down(void **state);
 
 uint64_t raft_id_of(unsigned number);

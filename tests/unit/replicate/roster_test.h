@@ -218,14 +218,13 @@ static inline void erase(struct nodes_node *node)
 }
 
 /* The other machines are off, and blank. */
-static inline int start(unsigned count, uint32_t first_version)
+static inline int start(unsigned count)
 {
     static struct boot_ssh ssh;
     static struct boot_first first = {.incarnations = {101, 102, 103}};
     nodes = nodes_create(NODES_MAX, test_seed("roster", 5));
     owner = identity_of(99);
     memcpy(ssh.owner_key, owner.public_key, sizeof ssh.owner_key);
-    first.version = first_version;
     nodes->ssh = &ssh;
     nodes->first = &first;
     FOR_EACH_NODE (number, node_set_up_to(NODES_MAX)) {
@@ -250,13 +249,13 @@ static inline int start(unsigned count, uint32_t first_version)
 static inline int set_up_one(void **state)
 {
     (void)state;
-    return start(1, BOOT_FIRST_VERSION_FINAL);
+    return start(1);
 }
 
 static inline int set_up_three(void **state)
 {
     (void)state;
-    return start(3, BOOT_FIRST_VERSION_FINAL);
+    return start(3);
 }
 
 static inline int tear_down(void **state)

@@ -233,14 +233,12 @@ static void test_slots_large_kernel_ends_before_the_good_slot(void **state)
     assert_true(holds(1, OLD, KERNEL_SLOT_GOOD));
 }
 
-static void test_slots_trial_refuses_uploads_and_finalize(void **state)
+static void test_slots_trial_refuses_uploads(void **state)
 {
     (void)state;
     start_trial();
     assert_true(is(send_chunk(0, files[OLDEST], CHUNK), "error BUSY"));
-    assert_true(is(fake_agent_ask(&fake, "finalize"), "error BUSY"));
     assert_true(is(ask("confirm", NEW), "ok"));
-    assert_false(is(fake_agent_ask(&fake, "finalize"), "error"));
 }
 
 static void test_slots_node_that_is_behind_is_not_confirmed(void **state)
@@ -334,7 +332,7 @@ int main(void)
         TEST(test_slots_bad_sector_fails_the_upload),
         TEST(test_slots_bad_requests_write_nothing),
         TEST(test_slots_large_kernel_ends_before_the_good_slot),
-        TEST(test_slots_trial_refuses_uploads_and_finalize),
+        TEST(test_slots_trial_refuses_uploads),
         TEST(test_slots_node_that_is_behind_is_not_confirmed),
         TEST(test_slots_trial_ends_in_time_even_without_a_disk),
         TEST(test_slots_extended_trial_ends_later),

@@ -62,28 +62,6 @@ static void test_catchup_pulls_a_change_that_the_hash_does_not_tell(void **state
     fill_and_compare();
 }
 
-static void test_catchup_tells_checks_only_to_who_knows_them(void **state)
-{
-    (void)state;
-    leader->peers.hello.flags = 0; /* release 0.1 */
-    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
-    for (unsigned i = 0; i < 5000 && follower->installed_calls == 0; i++) {
-        leader->fake.now_ns += MS;
-        follower->fake.now_ns += MS;
-        tick(leader);
-        tick(follower);
-        while (leader->peers.count > 0) {
-            assert_int_not_equal(leader->peers.queue[0].type, CATCHUP_CHECKS);
-            assert_int_equal(deliver(leader, follower), STATUS_OK);
-        }
-        while (follower->peers.count > 0) {
-            assert_int_equal(deliver(follower, leader), STATUS_OK);
-        }
-    }
-    assert_int_equal(follower->installed_calls, 1);
-    fill_and_compare();
-}
-
 static void test_catchup_of_a_world_with_more_memory_is_not_begun_but_told(void **state)
 {
     (void)state;
@@ -366,32 +344,6 @@ static void test_catchup_altered_page_ends_the_channel(void **state)
     clear_wire(&leader->peers);
 }
 
-static void test_catchup_hashes_that_do_not_add_up_are_not_begun(void **state)
-{
-    (void)state;
-    bool altered = false;
-    catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
-    for (unsigned i = 0; i < 100; i++) {
-        leader->fake.now_ns += MS;
-        follower->fake.now_ns += MS;
-        tick(leader);
-        tick(follower);
-        while (leader->peers.count > 0) {
-            if (leader->peers.queue[0].type == CATCHUP_HASHES && !altered) {
-                leader->peers.queue[0].header[16] ^= 1;
-                altered = true;
-            }
-            assert_int_equal(deliver(leader, follower), STATUS_OK);
-        }
-        while (follower->peers.count > 0) {
-            assert_int_equal(deliver(follower, leader), STATUS_OK);
-        }
-    }
-    assert_true(quiet(leader));
-    assert_true(quiet(follower));
-    assert_int_equal(follower->installed_calls, 0);
-}
-
 static void test_catchup_malformed_messages_are_invalid(void **state)
 {
     (void)state;
@@ -402,22 +354,18 @@ static void test_catchup_malformed_messages_are_invalid(void **state)
     } cases[] = {
         {CATCHUP_MANIFEST, sizeof(struct catchup_manifest), 0}, /* all zero: fields out of range */
         {CATCHUP_MANIFEST, 10, 0},
-        {CATCHUP_HASHES, 8, 0},
-        {CATCHUP_HASHES, 24, 0},
-        {CATCHUP_HASHES, 16, 8},
-        {CATCHUP_END, 3, 0},
+        {CATCHUP_MANIFEST + 1, 16, 0}, /* a retired type */
         {CATCHUP_WANT, 3, 0},
         {CATCHUP_WANT, sizeof(struct catchup_want), 1},
         {CATCHUP_PAGES, sizeof(struct catchup_pages), PAGE},
         {CATCHUP_PAGES, 16, 0},
         {CATCHUP_ENDED, 1, 0},
         {CATCHUP_GONE, 1, 0},
-        {CATCHUP_CHECKS, 20, 0},
         {CATCHUP_OFFER, 3, 0},
         {CATCHUP_WANT_OUTLINE, 3, 0},
         {CATCHUP_OUTLINE, 3, 0},
         {CATCHUP_OUTLINE, sizeof(struct catchup_outline), 0}, /* level 0 */
-        {CATCHUP_CHECKS + 1, sizeof(struct catchup_note), 0},
+        {CATCHUP_LIST, sizeof(struct catchup_note), 0},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct peers_message message = {
@@ -555,13 +503,10 @@ static void test_catchup_outlines_that_lie_install_nothing(void **state)
 
 int main(void)
 {
-#define BY_OUTLINES(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
-#define BY_HASHES(name) {#name "_by_hashes", name, pair_set_up_older, pair_tear_down, NULL}
-#define TEST(name) BY_OUTLINES(name), BY_HASHES(name)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, pair_set_up, pair_tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_catchup_newer_checkpoint_after_link_loss_keeps_pages),
         TEST(test_catchup_pulls_a_change_that_the_hash_does_not_tell),
-        BY_HASHES(test_catchup_tells_checks_only_to_who_knows_them),
         TEST(test_catchup_of_a_world_with_more_memory_is_not_begun_but_told),
         TEST(test_catchup_lost_answers_are_asked_for_again),
         TEST(test_catchup_dead_server_ends_the_pull),
@@ -579,12 +524,11 @@ int main(void)
         TEST(test_catchup_waits_for_a_checkpoint_under_way),
         TEST(test_catchup_manifest_whose_rest_never_comes_is_forgotten),
         TEST(test_catchup_altered_page_ends_the_channel),
-        BY_HASHES(test_catchup_hashes_that_do_not_add_up_are_not_begun),
-        BY_OUTLINES(test_catchup_malformed_messages_are_invalid),
-        BY_OUTLINES(test_catchup_manifest_that_no_group_would_take_is_invalid),
+        TEST(test_catchup_malformed_messages_are_invalid),
+        TEST(test_catchup_manifest_that_no_group_would_take_is_invalid),
         TEST(test_catchup_random_messages_hurt_nothing),
-        BY_OUTLINES(test_catchup_lost_outline_is_asked_for_again),
-        BY_OUTLINES(test_catchup_outlines_that_lie_install_nothing),
+        TEST(test_catchup_lost_outline_is_asked_for_again),
+        TEST(test_catchup_outlines_that_lie_install_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -214,6 +214,7 @@ static void test_node_log_that_does_not_open_is_not_read_again_and_again(void **
     struct nodes_node *host = nodes_host(nodes), *standby = &nodes->node[host->number % nodes->count + 1];
     standby->node->started_ns = node_now_ns(standby->node);
     standby->node->keys.delta[0] ^= 1;
+    standby->node->keys.aegis[0] ^= 1;
     watched = standby;
     assert_true(nodes_run(nodes, TURNS, watched_stands_aside));
     assert_true(node_awaits_repair(standby->node));

@@ -204,17 +204,6 @@ static void test_tie_is_led_by_the_log_and_broken_by_the_third_node(void **state
     assert_true_value_is_served();
 }
 
-static void test_verdict_of_an_older_leader_costs_no_disk(void **state)
-{
-    (void)state;
-    const struct peers_message alone = {.type = NODE_MESSAGE_ALONE};
-    nodes_power_cut(third);
-    falsify(leader);
-    assert_true(nodes_run(nodes, TURNS, leader_is_contradicted));
-    assert_int_equal(node_agreement_message(follower->node, leader->number, &alone), STATUS_OK);
-    assert_true(has_its_disk(follower));
-}
-
 static void test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition(void **state)
 {
     (void)state;
@@ -239,7 +228,6 @@ int main(void)
         TEST(test_wrong_follower_rejoins_when_both_others_say_so),
         TEST(test_wrong_follower_of_two_is_corrected_by_its_log),
         TEST(test_tie_is_led_by_the_log_and_broken_by_the_third_node),
-        TEST(test_verdict_of_an_older_leader_costs_no_disk),
         TEST(test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
 
 enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5 };
 
-/* Sets of include/cpu_features.h. UNSET: as a node of release 0.8. */
+/* Sets of include/cpu_features.h. UNSET: the node records none. */
 enum { UNSET = 0, LESSER = 1, GREATER = LESSER | 2, WITH_FMA = LESSER | 8 };
 
 static struct nodes *nodes;
@@ -181,18 +181,6 @@ static void test_features_older_record_resumes_without_its_writer(void **state)
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
 }
 
-static void test_features_survive_leader_of_older_release(void **state)
-{
-    (void)state;
-    begin(GREATER);
-    restart(2, UNSET);
-    restart(3, LESSER);
-    assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    nodes_power_cut(&nodes->node[1]);
-    assert_runs_only_on(2);
-    assert_true(answers(3, "status", "features missing pclmulqdq\n"));
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -205,7 +193,6 @@ int main(void)
         TEST(test_features_that_need_avx_do_not_count_without_it),
         TEST(test_features_of_older_record_are_those_of_its_writer),
         TEST(test_features_older_record_resumes_without_its_writer),
-        TEST(test_features_survive_leader_of_older_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -143,19 +143,6 @@ static void test_frames_of_a_wrong_size_are_invalid(void **state)
     assert_int_equal(offer(0, ABI_FRAME_BYTES_MAX + 1), STATUS_INVALID);
 }
 
-static void test_frames_are_not_sent_to_an_older_release(void **state)
-{
-    (void)state;
-    nodes_power_cut(target);
-    nodes_power_on(target);
-    target->node->release.capabilities &= ~(uint32_t)CAPABILITY_FRAMES;
-    run(SETTLE_MS);
-    world_pause(source->node->world, true);
-    receive_at_source(1);
-    move();
-    assert_int_equal(frames_at_target(), 0);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -166,7 +153,6 @@ int main(void)
         TEST(test_frames_delayed_on_the_link_beyond_the_limit_are_dropped),
         TEST(test_frames_of_another_epoch_are_dropped),
         TEST(test_frames_of_a_wrong_size_are_invalid),
-        TEST(test_frames_are_not_sent_to_an_older_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -315,18 +315,6 @@ static void test_outage_lasts_until_all_its_epochs_are_committed(void **state)
     assert_long_outage();
 }
 
-static void test_first_limit_is_refused_beside_an_older_node(void **state)
-{
-    (void)state;
-    struct nodes_node *older = &nodes->node[nodes_host(nodes)->number % 3 + 1];
-    nodes_power_cut(older);
-    nodes_power_on(older);
-    older->node->release.capabilities &= ~(uint32_t)CAPABILITY_OUTAGES;
-    run(SETTLE_MS);
-    assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, 0, 0), 0);
-    assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, LIMIT_MS, 0), -ABI_ENOSYS);
-}
-
 static void test_calls_have_bounds(void **state)
 {
     (void)state;
@@ -363,7 +351,6 @@ int main(void)
         ON_THREE(test_differing_clocks_make_no_outage_of_a_failover),
         ON_ONE(test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage),
         ON_ONE(test_outage_lasts_until_all_its_epochs_are_committed),
-        ON_THREE(test_first_limit_is_refused_beside_an_older_node),
         ON_ONE(test_calls_have_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

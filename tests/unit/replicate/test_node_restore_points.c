@@ -896,19 +896,16 @@ static void test_full_list_drops_scheduled_before_undo_points_with_an_event(void
     assert_event("(upgrade) is dropped: the list of restore points is full", scheduled + 1);
 }
 
-/* -- releases, and what is refused -- */
+/* -- formats, and what is refused -- */
 
-static void test_disks_are_of_the_older_format_before_and_after(void **state)
+static void test_disks_have_a_table_only_with_restore_points(void **state)
 {
     (void)state;
-    assert_says(ask(follower(), "moments"), "format 2");
     uint32_t named = keep("named");
-    (void)keep("-");
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
-    assert_versions(follower(), DISK_VERSION_TABLE);
-    assert_says(request("moments drop all"), "error REFUSED");
+    assert_versions(follower(), DISK_VERSION + 1);
     assert_says(request("moments drop %u", named), "dropped 1");
-    assert_says(request("moments drop all"), "dropped 1");
+    (void)nodes_run(nodes, 300, NULL);
     for (unsigned number = 1; number <= nodes->count; number++) {
         const struct node *node = nodes->node[number].node;
         assert_versions(&nodes->node[number], DISK_VERSION);
@@ -918,20 +915,18 @@ static void test_disks_are_of_the_older_format_before_and_after(void **state)
     assert_says(ask(follower(), "moments"), "moments count 0 takes 0 ");
 }
 
-static void test_first_moment_waits_for_all_nodes_and_their_release(void **state)
+static void test_first_moment_and_a_retention_need_no_absent_node(void **state)
 {
     (void)state;
     struct nodes_node *node = follower();
     nodes_power_cut(node);
     (void)nodes_run(nodes, 10, NULL);
-    assert_says(request("moments keep 1 a"), "one is away");
+    const uint32_t number = keep("first");
+    assert_says(request("moments retention 5 60"), "set 1");
     nodes_power_on(node);
-    node->node->release.capabilities &= ~(uint32_t)CAPABILITY_MOMENTS;
-    assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    assert_says(request("moments keep 2 a"), "knows no restore points");
-    assert_string_equal(ask(nodes_host(nodes), "moments every 100"), "ok\n");
-    work(300);
-    assert_says(ask(nodes_host(nodes), "moments"), "moments count 0 ");
+    assert_true(nodes_run(nodes, TURNS, all_hold_all));
+    assert_true(store_moment_held(node->node->store, number));
+    assert_says(ask(node, "moments"), "every_min 5 keep_min 60");
 }
 
 static void assert_all_say(const char *part)
@@ -947,7 +942,7 @@ static void test_retention_survives_power_a_lost_disk_and_a_rewind(void **state)
 {
     (void)state;
     assert_says(request("moments retention 30 120"), "set 1");
-    assert_all_say("every_ms 1800000 format 4");
+    assert_all_say("every_ms 1800000 ");
     cut_all_power();
     assert_all_say("every_min 30 keep_min 120");
     struct nodes_node *node = follower();
@@ -960,22 +955,8 @@ static void test_retention_survives_power_a_lost_disk_and_a_rewind(void **state)
     assert_says(request("moments retention 5 60"), "set 1");
     (void)go_back(number);
     assert_all_say("every_min 5 keep_min 60");
-    assert_says(request("moments drop all"), "reset it first");
     assert_says(request("moments retention 10 20160"), "set 1");
-    assert_all_say("every_ms 600000 format 3");
-}
-
-static void test_retention_needs_the_release_on_all_nodes(void **state)
-{
-    (void)state;
-    struct nodes_node *node = follower();
-    nodes_power_cut(node);
-    (void)nodes_run(nodes, 10, NULL);
-    assert_says(request("moments retention 5 60"), "error UNSUPPORTED");
-    nodes_power_on(node);
-    node->node->release.capabilities &= ~(uint32_t)CAPABILITY_RETENTION;
-    assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    assert_says(request("moments retention 5 60"), "error UNSUPPORTED");
+    assert_all_say("every_ms 600000 ");
 }
 
 static void test_retention_expires_only_scheduled_points_also_at_rest(void **state)
@@ -1079,10 +1060,9 @@ int main(void)
         OF_THREE(test_name_is_not_lost_while_a_node_may_have_it),
         OF_ONE(test_held_moment_outlasts_the_schedule_and_others_until_released),
         OF_ONE(test_full_list_drops_scheduled_before_undo_points_with_an_event),
-        OF_THREE(test_disks_are_of_the_older_format_before_and_after),
-        OF_THREE(test_first_moment_waits_for_all_nodes_and_their_release),
+        OF_THREE(test_disks_have_a_table_only_with_restore_points),
+        OF_THREE(test_first_moment_and_a_retention_need_no_absent_node),
         OF_THREE(test_retention_survives_power_a_lost_disk_and_a_rewind),
-        OF_THREE(test_retention_needs_the_release_on_all_nodes),
         OF_ONE(test_retention_expires_only_scheduled_points_also_at_rest),
         OF_ONE(test_bad_requests_are_refused),
     };

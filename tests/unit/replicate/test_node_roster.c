@@ -130,35 +130,18 @@ static void test_roster_commands_check_their_input(void **state)
     ASSERT_HAS(submit(follower(0)), "error NOT_LEADER");
 }
 
-static void test_roster_needs_a_finalized_cluster(void **state)
+static void test_roster_first_change_replaces_a_dead_node(void **state)
 {
     (void)state;
-    (void)start(1, BOOT_FIRST_VERSION);
-    ASSERT_HAS(propose(&owner), "not finalized");
-}
-
-static void test_roster_finalizes_the_cluster_only_to_replace_a_dead_node(void **state)
-{
-    (void)state;
-    (void)start(3, BOOT_FIRST_VERSION);
-    struct nodes_node *dead = follower(0), *other = follower(1);
+    struct nodes_node *dead = follower(0);
     nodes_power_cut(dead);
     assert_progress();
-    ASSERT_HAS(propose(&owner), "not finalized");
     set_member(dead->number, ROSTER_VOTER, 11);
-    reboot(other);
-    other->node->release.capabilities &= ~(uint32_t)CAPABILITY_ROSTER;
-    assert_progress();
-    RUN_UNTIL(strstr(propose(&owner), "runs a release before") != NULL);
-    assert_false(node_finalized(leader()->node));
-    reboot(other);
-    assert_progress();
     sign(1, &owner);
     RUN_UNTIL((put(leader()), strstr(submit(leader()), "committed 1") != NULL));
-    assert_true(node_finalized(other->node));
     erase(dead);
     install(dead, 11);
-    RUN_UNTIL(is_ready(dead) && node_finalized(dead->node));
+    RUN_UNTIL(is_ready(dead));
 }
 
 static void test_roster_with_harmful_content_is_refused(void **state)
@@ -215,26 +198,6 @@ static void test_roster_of_a_recovery_needs_only_a_majority(void **state)
     roster_endorse(roster, follower(1)->number, &follower(1)->node->identity);
     put(leader());
     RUN_UNTIL(strstr(submit(leader()), "committed 1") != NULL);
-}
-
-static void downgrade(struct nodes_node *node)
-{
-    reboot(node);
-    node->node->release.capabilities &= ~(uint32_t)CAPABILITY_ROSTER;
-}
-
-static void test_roster_and_older_releases_exclude_each_other(void **state)
-{
-    struct nodes_node *old = follower(0);
-    (void)state;
-    downgrade(old);
-    assert_progress();
-    ASSERT_HAS(propose(&owner), "runs a release before");
-    reboot(old);
-    commit();
-    nodes_forget_lines(old);
-    downgrade(old);
-    RUN_UNTIL(nodes_said(old, "does not accept this node"));
 }
 
 /* --- Following --- */
@@ -397,13 +360,10 @@ int main(void)
         WITH_THREE(test_roster_is_committed_while_the_world_is_stopped),
         WITH_THREE(test_roster_outlasts_a_rewind),
         WITH_THREE(test_roster_commands_check_their_input),
-        cmocka_unit_test_teardown(test_roster_needs_a_finalized_cluster, tear_down),
-        cmocka_unit_test_teardown(test_roster_finalizes_the_cluster_only_to_replace_a_dead_node,
-                                  tear_down),
+        WITH_THREE(test_roster_first_change_replaces_a_dead_node),
         WITH_ONE(test_roster_with_harmful_content_is_refused),
         WITH_THREE(test_roster_that_needs_an_absent_node_is_refused),
         WITH_THREE(test_roster_of_a_recovery_needs_only_a_majority),
-        WITH_THREE(test_roster_and_older_releases_exclude_each_other),
         WITH_ONE(test_roster_grows_one_node_to_three_and_shrinks_to_another),
         WITH_ONE(test_roster_reports_a_newcomer_that_waits_for_the_other_one),
         WITH_THREE(test_roster_halts_a_replaced_node_that_returns),

@@ -107,39 +107,28 @@ static void test_install_of_bad_pages_is_refused(void **state)
     store_check(other->store);
 }
 
-static enum status begin_with(const struct checkpoint *checkpoint, const uint64_t *hashes)
+static enum status begin_with(const struct checkpoint *checkpoint)
 {
-    static struct store_manifest manifest;
-    struct store_outlines outlines;
-    manifest = (struct store_manifest){.hashes = hashes, .count = PAGES};
-    enum status status = store_manifest_outlines(&manifest, checkpoint, &outlines);
-    return status == STATUS_OK ? store_install_begin(other->store, checkpoint, &outlines) : status;
+    const struct store_outlines outlines = pull_outlines(bench);
+    return store_install_begin(other->store, checkpoint, &outlines);
 }
 
 static void test_install_of_bad_manifest_is_invalid(void **state)
 {
     (void)state;
-    uint64_t hashes[PAGES];
-    for (uint32_t page = 0; page < PAGES; page++) {
-        hashes[page] = image_page_hash(bench->image, page);
-    }
     struct checkpoint checkpoint = *store_pinned(bench->store);
-    hashes[3] ^= 1;
-    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
-    hashes[3] ^= 1;
     checkpoint.member_count = DISK_MEMBERS_MAX + 1;
-    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
+    assert_int_equal(begin_with(&checkpoint), STATUS_INVALID);
     checkpoint.member_count = 1;
     checkpoint.record.segment_count = 99;
-    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_INVALID);
-    static const uint64_t none[PAGES];
+    assert_int_equal(begin_with(&checkpoint), STATUS_INVALID);
     checkpoint = (struct checkpoint){.raft_index = 9, .raft_term = 1, .configuration_index = 1, .member_count = 1, .digest = 5};
-    assert_int_equal(begin_with(&checkpoint, none), STATUS_INVALID); /* epoch 0 is an empty image */
+    assert_int_equal(begin_with(&checkpoint), STATUS_INVALID); /* epoch 0 is an empty image */
     checkpoint.digest = 0;
     checkpoint.record.segment_count = UINT32_MAX;
-    assert_int_equal(begin_with(&checkpoint, none), STATUS_INVALID); /* ... and says nothing of a world */
+    assert_int_equal(begin_with(&checkpoint), STATUS_INVALID); /* ... and says nothing of a world */
     checkpoint = *store_pinned(bench->store);
-    assert_int_equal(begin_with(&checkpoint, hashes), STATUS_OK);
+    assert_int_equal(begin_with(&checkpoint), STATUS_OK);
     assert_int_equal(pull_run(other, bench, UINT32_MAX), STATUS_EMPTY);
     bench_assert_filled(other);
 }
