@@ -316,6 +316,8 @@ const char *node_move_refusal(const struct node *node, uint64_t target);
 void node_move_tick(struct node *node);
 void node_move_lost(struct node *node);
 void node_move_resumed(struct node *node, unsigned peer);
+/* RESUMED or FRAME. INVALID: it has the wrong size. */
+MUST_CHECK enum status node_move_message(struct node *node, unsigned peer, const struct peers_message *message);
 /* Has the world just moved away, so that its frames are passed on? */
 bool node_move_takes_frames(const struct node *node);
 uint64_t node_move_deadline_ns(const struct node *node);

@@ -420,17 +420,17 @@ static void command_probe(struct node *node, const struct node_answer *answer)
     node_say(answer, "ok");
 }
 
-static void command_probe_begin(struct node *node, const struct node_answer *answer, char *arguments)
+static void command_probe_begin(struct node *node, const struct node_answer *answer, const char *arguments)
 {
-    char *count = strchr(arguments, ' ');
+    const char *count = strchr(arguments, ' ');
     if (count == NULL || count[1] < '0' || count[1] > '9') {
         node_fail(answer, STATUS_INVALID, "probe takes a name and a number of samples");
         return;
     }
-    *count++ = '\0';
-    char *end;
-    unsigned long samples = strtoul(count, &end, 10);
-    enum status status = *end == '\0' ? node_probe_begin(node, arguments, samples) : STATUS_INVALID;
+    char name[16], *end; /* longer than any probe's */
+    snprintf(name, sizeof name, "%.*s", (int)(count - arguments), arguments);
+    unsigned long samples = strtoul(count + 1, &end, 10);
+    enum status status = *end == '\0' ? node_probe_begin(node, name, samples) : STATUS_INVALID;
     if (status == STATUS_OK) {
         node_say(answer, "ok");
     } else {
@@ -670,6 +670,94 @@ static void command_grow(struct node *node, const struct node_answer *answer)
     }
 }
 
+static void command_resume(struct node *node, const struct node_answer *answer)
+{
+    command_suspend(node, answer, NULL);
+}
+
+static void command_ping(struct node *node, const struct node_answer *answer, const char *text)
+{
+    (void)node;
+    node_say(answer, "pong %s", text);
+    node_say(answer, "ok");
+}
+
+static void command_stay(struct node *node, const struct node_answer *answer)
+{
+    node_placement_choose(node);
+    node_say(answer, "ok");
+}
+
+static void command_accept_features(struct node *node, const struct node_answer *answer)
+{
+    node_features_accept(node);
+    node_say(answer, "ok");
+}
+
+static void command_scrub(struct node *node, const struct node_answer *answer)
+{
+    repair_scrub_now(node);
+    node_memory_scrub_now(node);
+    node_agreement_acknowledge(node);
+    node_say(answer, "ok");
+}
+
+/* Each has one handler: for its name alone, for what follows a space, or for the whole line. */
+static const struct command {
+    const char *name;
+    void (*alone)(struct node *node, const struct node_answer *answer);
+    void (*with)(struct node *node, const struct node_answer *answer, const char *arguments);
+    void (*whole)(struct node *node, const struct node_answer *answer, char *line);
+    bool is_always_served; /* also by a node that takes no part */
+} commands[] = {
+    {"status", .alone = command_status, .is_always_served = true},
+    {"metrics", .alone = command_metrics, .is_always_served = true},
+    {"probe", .alone = command_probe, .is_always_served = true},
+    {"leave", .alone = command_leave, .is_always_served = true},
+    {"ping", .with = command_ping, .is_always_served = true},
+    {"dirty-age", .with = command_dirty_age, .is_always_served = true},
+    {"hold-core", .with = node_cores_hold, .is_always_served = true},
+    {"arp", .with = node_arp_command, .is_always_served = true},
+    {"time-server", .with = command_time_server, .is_always_served = true},
+    {"time-suspended", .with = node_wall_clock_suspended, .is_always_served = true},
+    {"roster", .with = node_roster_command, .is_always_served = true},
+    {"time-step", .alone = node_wall_clock_step},
+    {"stay", .alone = command_stay},
+    {"accept-features", .alone = command_accept_features},
+    {"grow", .alone = command_grow},
+    {"scrub", .alone = command_scrub},
+    {"resume", .alone = command_resume},
+    {"reset", .alone = command_reset},
+    {"probe", .with = command_probe_begin},
+    {"keep-checkpoint", .with = command_keep_checkpoint},
+    {"move", .with = command_move},
+    {"suspend", .with = command_suspend},
+    {"moments", .whole = keeper_command},
+    {"rewind", .whole = keeper_command},
+};
+
+/* False: `line` is not for `command`. */
+static bool run_command(struct node *node, const struct node_answer *answer, const struct command *command, char *line)
+{
+    const size_t length = strcspn(line, " ");
+    if (strlen(command->name) != length || memcmp(line, command->name, length) != 0) {
+        return false;
+    }
+    if (!command->is_always_served && !node_takes_part(node)) {
+        return false;
+    }
+    if (command->whole != NULL) {
+        command->whole(node, answer, line);
+    } else if (command->alone != NULL && line[length] == '\0') {
+        command->alone(node, answer);
+    } else if (command->with != NULL && line[length] == ' ') {
+        command->with(node, answer, line + length + 1);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 void node_management_line(struct node *node, const char *line, size_t bytes, node_answer_fn *answer_line, void *context)
 {
     const struct node_answer answer = {.line = answer_line, .context = context};
@@ -686,60 +774,10 @@ void node_management_line(struct node *node, const char *line, size_t bytes, nod
         text[i] = line[i];
     }
     text[bytes] = '\0';
-    bool part = node->disk == STORE_DISK_OK && !node->restarting;
-    if (strcmp(text, "status") == 0) {
-        command_status(node, &answer);
-    } else if (strcmp(text, "metrics") == 0) {
-        command_metrics(node, &answer);
-    } else if (strcmp(text, "probe") == 0) {
-        command_probe(node, &answer);
-    } else if (strncmp(text, "probe ", 6) == 0 && part) {
-        command_probe_begin(node, &answer, text + 6);
-    } else if (strncmp(text, "dirty-age ", 10) == 0) {
-        command_dirty_age(node, &answer, text + 10);
-    } else if (strncmp(text, "hold-core ", 10) == 0) {
-        node_cores_hold(node, &answer, text + 10);
-    } else if (strncmp(text, "keep-checkpoint ", 16) == 0 && part) {
-        command_keep_checkpoint(node, &answer, text + 16);
-    } else if (strncmp(text, "arp ", 4) == 0) {
-        node_arp_command(node, &answer, text + 4);
-    } else if (strncmp(text, "time-server ", 12) == 0) {
-        command_time_server(node, &answer, text + 12);
-    } else if (strcmp(text, "time-step") == 0 && part) {
-        node_wall_clock_step(node, &answer);
-    } else if (strncmp(text, "time-suspended ", 15) == 0) {
-        node_wall_clock_suspended(node, &answer, text + 15);
-    } else if (strncmp(text, "roster ", 7) == 0) {
-        node_roster_command(node, &answer, text + 7);
-    } else if (strncmp(text, "ping ", 5) == 0) {
-        node_say(&answer, "pong %s", text + 5);
-        node_say(&answer, "ok");
-    } else if (strncmp(text, "move ", 5) == 0 && part) {
-        command_move(node, &answer, text + 5);
-    } else if ((strncmp(text, "moments", 7) == 0 || strncmp(text, "rewind ", 7) == 0) && part) {
-        keeper_command(node, &answer, text);
-    } else if (strcmp(text, "stay") == 0 && part) {
-        node_placement_choose(node);
-        node_say(&answer, "ok");
-    } else if (strcmp(text, "leave") == 0) {
-        command_leave(node, &answer);
-    } else if (strcmp(text, "accept-features") == 0 && part) {
-        node_features_accept(node);
-        node_say(&answer, "ok");
-    } else if (strcmp(text, "grow") == 0 && part) {
-        command_grow(node, &answer);
-    } else if (strcmp(text, "scrub") == 0 && part) {
-        repair_scrub_now(node);
-        node_memory_scrub_now(node);
-        node_agreement_acknowledge(node);
-        node_say(&answer, "ok");
-    } else if (strncmp(text, "suspend ", 8) == 0 && part) {
-        command_suspend(node, &answer, text + 8);
-    } else if (strcmp(text, "resume") == 0 && part) {
-        command_suspend(node, &answer, NULL);
-    } else if (strcmp(text, "reset") == 0 && part) {
-        command_reset(node, &answer);
-    } else {
-        node_fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset, scrub, moments, rewind TOKEN NUMBER");
+    for (size_t at = 0; at < sizeof commands / sizeof commands[0]; at++) {
+        if (run_command(node, &answer, &commands[at], text)) {
+            return;
+        }
     }
+    node_fail(&answer, STATUS_INVALID, "there is no such command here: status, metrics, probe [NAME COUNT], dirty-age US, keep-checkpoint EPOCH, time-server ADDRESS:PORT, ping TEXT, move N, leave, grow, reset, scrub, moments, rewind TOKEN NUMBER");
 }

@@ -210,6 +210,21 @@ void node_move_resumed(struct node *node, unsigned peer)
     }
 }
 
+enum status node_move_message(struct node *node, unsigned peer, const struct peers_message *message)
+{
+    if (message->body_bytes != 0) {
+        return STATUS_INVALID;
+    }
+    if (message->type == NODE_MESSAGE_FRAME) {
+        return world_frames_accept(node->world, message->header, message->header_bytes);
+    }
+    if (message->header_bytes != 0) {
+        return STATUS_INVALID;
+    }
+    node_move_resumed(node, peer);
+    return STATUS_OK;
+}
+
 static bool move_under_way(const struct node *node)
 {
     return node_move_deadline_ns(node) != UINT64_MAX;

@@ -52,8 +52,10 @@ void node_outage_report(struct node *node, unsigned peer)
     }
 }
 
-enum status node_outage_message(struct node *node, const struct peers_message *message)
+enum status node_outage_message(struct node *node, unsigned peer,
+                                const struct peers_message *message)
 {
+    (void)peer;
     uint64_t shared_ns;
     if (message->header_bytes != sizeof shared_ns || message->body_bytes != 0) {
         return STATUS_INVALID;

@@ -25,7 +25,8 @@ uint64_t node_outage_deadline_ns(const struct node *node);
 /* To a peer that has connected, after the clocks. */
 void node_outage_report(struct node *node, unsigned peer);
 /* NODE_MESSAGE_AVAILABLE. INVALID: it has a wrong size. */
-MUST_CHECK enum status node_outage_message(struct node *node, const struct peers_message *message);
+MUST_CHECK enum status node_outage_message(struct node *node, unsigned peer,
+                                           const struct peers_message *message);
 /* ABI_CALL_OUTAGE_EVENT. `text` is printable ASCII. */
 int64_t node_outage_event(struct node *node, const char *text);
 

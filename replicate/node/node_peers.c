@@ -1,7 +1,6 @@
 /* The events of the node's channels: hellos, capabilities, and who handles which message. */
 #include "consensus/message_types.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/world_frames.h"
 
 static void own_hello(void *context, unsigned peer, struct peers_hello *hello)
 {
@@ -85,6 +84,44 @@ static void peer_refused(void *context, unsigned peer, unsigned lane, enum peers
     }
 }
 
+/* --- Messages --- */
+
+static enum status take_raft(struct node *node, unsigned peer, const struct peers_message *message)
+{
+    return group_message(node->group, peer, message);
+}
+
+static enum status take_catchup(struct node *node, unsigned peer,
+                                const struct peers_message *message)
+{
+    return catchup_message(node->catchup, peer, message);
+}
+
+enum { RAFT = 1u << PEERS_LANE_RAFT, BULK = 1u << PEERS_LANE_BULK };
+
+static const struct route {
+    uint8_t first_type, last_type;
+    unsigned lanes;
+    enum status (*take)(struct node *node, unsigned peer, const struct peers_message *message);
+} routes[] = {
+    {GROUP_MESSAGE_FIRST, GROUP_MESSAGE_LAST, RAFT, take_raft},
+    {CATCHUP_MESSAGE_FIRST, CATCHUP_MESSAGE_LAST, BULK, take_catchup},
+    {NODE_MESSAGE_RESUMED, NODE_MESSAGE_RESUMED, RAFT, node_move_message},
+    {NODE_MESSAGE_FRAME, NODE_MESSAGE_FRAME, RAFT, node_move_message},
+    {NODE_MESSAGE_CONTRADICTION, NODE_MESSAGE_CONTRADICTION, RAFT, node_agreement_message},
+    {NODE_MESSAGE_DIGEST, NODE_MESSAGE_DIGEST, RAFT, node_agreement_message},
+    {NODE_MESSAGE_PROBE, NODE_MESSAGE_PROBE_ANSWER, RAFT, node_probe_message},
+    {NODE_MESSAGE_DISK_HEALTH, NODE_MESSAGE_DISK_HEALTH, RAFT, node_disk_message},
+    {NODE_MESSAGE_CLOCK, NODE_MESSAGE_CLOCK, RAFT, node_clock_message},
+    {NODE_MESSAGE_MOMENTS, NODE_MESSAGE_MOMENTS, RAFT, keeper_message},
+    {NODE_MESSAGE_REPAIR, NODE_MESSAGE_REPAIR_ANSWER, BULK, repair_message},
+    {NODE_MESSAGE_WARM, NODE_MESSAGE_WARM, BULK, node_paging_message},
+    {NODE_MESSAGE_FEATURES, NODE_MESSAGE_FEATURES, RAFT, node_features_message},
+    {NODE_MESSAGE_LINK_REPORT, NODE_MESSAGE_LINK_ECHO, RAFT, node_links_message},
+    {NODE_MESSAGE_AVAILABLE, NODE_MESSAGE_AVAILABLE, RAFT, node_outage_message},
+    {NODE_MESSAGE_ROSTER, NODE_MESSAGE_ROSTER, RAFT | BULK, node_roster_message},
+};
+
 static enum status peer_message(void *context, unsigned peer, unsigned lane,
                                 const struct peers_message *message)
 {
@@ -92,62 +129,17 @@ static enum status peer_message(void *context, unsigned peer, unsigned lane,
     if (node_awaits_repair(node)) {
         return STATUS_REFUSED; /* only another damaged node can have accepted us */
     }
-    if (lane == PEERS_LANE_RAFT && message->type >= GROUP_MESSAGE_FIRST &&
-        message->type <= GROUP_MESSAGE_LAST) {
-        return group_message(node->group, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK && message->type >= CATCHUP_MESSAGE_FIRST &&
-        message->type <= CATCHUP_MESSAGE_LAST) {
-        return catchup_message(node->catchup, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_RESUMED &&
-        message->header_bytes == 0 && message->body_bytes == 0) {
-        node_move_resumed(node, peer);
-        return STATUS_OK;
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FRAME &&
-        message->body_bytes == 0) {
-        return world_frames_accept(node->world, message->header, message->header_bytes);
-    }
-    if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_CONTRADICTION || message->type == NODE_MESSAGE_DIGEST)) {
-        return node_agreement_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_PROBE || message->type == NODE_MESSAGE_PROBE_ANSWER)) {
-        return node_probe_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_DISK_HEALTH) {
-        return node_disk_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT &&
-        (message->type == NODE_MESSAGE_LINK_REPORT || message->type == NODE_MESSAGE_LINK_ECHO)) {
-        return node_links_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_FEATURES) {
-        return node_features_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_CLOCK) {
-        return node_clock_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_AVAILABLE) {
-        return node_outage_message(node, message);
-    }
-    if (lane == PEERS_LANE_RAFT && message->type == NODE_MESSAGE_MOMENTS) {
-        return keeper_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK &&
-        (message->type == NODE_MESSAGE_REPAIR || message->type == NODE_MESSAGE_REPAIR_ANSWER)) {
-        return repair_message(node, peer, message);
-    }
-    if (lane == PEERS_LANE_BULK && message->type == NODE_MESSAGE_WARM) {
-        return node_paging_message(node, peer, message);
-    }
-    if (message->type == NODE_MESSAGE_ROSTER) {
-        return node_roster_message(node, peer, message);
+    for (const struct route *route = routes; route < routes + sizeof routes / sizeof *routes;
+         route++) {
+        if (message->type >= route->first_type && message->type <= route->last_type) {
+            return (route->lanes & 1u << lane) != 0 ? route->take(node, peer, message)
+                                                    : STATUS_INVALID;
+        }
     }
     return STATUS_INVALID;
 }
+
+/* --- Capabilities --- */
 
 uint32_t node_peer_capabilities(const struct node *node, unsigned peer)
 {
