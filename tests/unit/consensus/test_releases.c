@@ -9,14 +9,13 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, WATCH_TURNS = 3000, CAPABILITY_NEW = 1u << 30, CAPABILITY_OF_ONE = 1u << 31 };
 
 static const struct release_hello previous = {RELEASE_PREVIOUS_MAJOR, RELEASE_PREVIOUS_MINOR, 0,
                                               CAPABILITIES_CONSTANT};
 static const struct release_hello too_old = {0, 16, 9, CAPABILITIES_CONSTANT};
-static struct nodes *nodes;
 
 /* A node of another release starts: it tells that one from its first link on. */
 static void power_on_as(unsigned number, struct release_hello release)
@@ -48,13 +47,6 @@ static int set_up(void **state)
     return nodes_run(nodes, TURNS, nodes_whole) ? 0 : -1;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
 /* Does any node that is on think that the whole cluster has it? */
 static bool anyone_may_use(uint32_t capability)
 {
@@ -78,20 +70,9 @@ static bool all_may_use_new(const struct nodes *all)
     return true;
 }
 
-static char answer[4096];
-
-static void keep_answer(void *context, const char *line)
-{
-    (void)context;
-    strncat(answer, line, sizeof answer - strlen(answer) - 2);
-    strcat(answer, "\n");
-}
-
 static const char *status_of(unsigned number)
 {
-    answer[0] = '\0';
-    node_management_line(nodes->node[number].node, "status", 6, keep_answer, NULL);
-    return answer;
+    return nodes_ask(&nodes->node[number], "status");
 }
 
 static void test_what_all_nodes_have_may_be_used_and_what_one_has_may_not(void **state)
@@ -246,7 +227,7 @@ static void test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened(void *
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_what_all_nodes_have_may_be_used_and_what_one_has_may_not),
         TEST(test_nothing_new_is_used_while_a_node_is_away),

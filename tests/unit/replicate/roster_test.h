@@ -14,15 +14,13 @@
 
 #include "include/management.h"
 #include "replicate/node/roster/private.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 8000, DATAGRAMS_MAX = 128, GENERATIONS_MAX = 64 };
 
-static struct nodes *nodes;
 static struct identity owner;
 static struct roster_draft draft; /* tests edit it */
 static struct roster *roster;     /* signed last */
-static char answer[MANAGEMENT_ANSWER_BYTES_MAX];
 static struct roster_datagram datagrams[DATAGRAMS_MAX];
 static unsigned datagram_count;
 
@@ -58,14 +56,6 @@ static inline void turn(void)
     datagram_count = 0;
 }
 
-static inline void add_line(void *context, const char *line)
-{
-    const size_t length = strlen(answer);
-    (void)context;
-    assert_true(length + strlen(line) + 2 <= sizeof answer);
-    (void)snprintf(answer + length, sizeof answer - length, "%s\n", line);
-}
-
 __attribute__((format(printf, 2, 3))) static inline const char *ask(const struct nodes_node *node,
                                                                     const char *format, ...)
 {
@@ -74,11 +64,7 @@ __attribute__((format(printf, 2, 3))) static inline const char *ask(const struct
     va_start(arguments, format);
     (void)vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
-    answer[0] = '\0';
-    if (node->node != NULL) {
-        node_management_line(node->node, line, strlen(line), add_line, NULL);
-    }
-    return answer;
+    return nodes_ask(node, line);
 }
 
 static inline bool status_has(const struct nodes_node *node, const char *part)
@@ -258,14 +244,7 @@ static inline int set_up_three(void **state)
     return start(3);
 }
 
-static inline int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
-#define WITH_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, tear_down)
-#define WITH_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, tear_down)
+#define WITH_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
+#define WITH_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
 
 #endif

@@ -11,48 +11,21 @@
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000 };
-
-static struct nodes *nodes;
-static char answer[4096];
 
 static int set_up(void **state)
 {
     (void)state;
-    nodes = nodes_create(3, 5);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
-    return nodes_run(nodes, TURNS, nodes_whole) ? 0 : -1;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
-static void keep_answer(void *context, const char *line)
-{
-    (void)context;
-    strncat(answer, line, sizeof answer - strlen(answer) - 1);
-}
-
-static const char *ask(struct nodes_node *node, const char *line)
-{
-    answer[0] = '\0';
-    node_management_line(node->node, line, strlen(line), keep_answer, NULL);
-    return answer;
+    return nodes_start(3, 5);
 }
 
 static void ask_for_move(struct nodes_node *host, unsigned target)
 {
     char line[16];
     snprintf(line, sizeof line, "move %u", target);
-    assert_string_equal(ask(host, line), "ok");
+    assert_string_equal(nodes_ask(host, line), "ok\n");
 }
 
 static uint64_t committed_before;
@@ -87,7 +60,7 @@ static void test_node_move_to_the_host_itself_while_a_move_is_under_way_is_busy(
         if (host->node->move.state == states[i]) {
             char line[16];
             snprintf(line, sizeof line, "move %u", host->number);
-            assert_non_null(strstr(ask(host, line), "BUSY"));
+            assert_non_null(strstr(nodes_ask(host, line), "BUSY"));
         }
         assert_goes_on();
         assert_true(nodes_run(nodes, TURNS, nodes_whole));
@@ -267,14 +240,14 @@ int main(int argc, char **argv)
         cmocka_set_test_filter(argv[1]);
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_node_move_to_the_host_itself_while_a_move_is_under_way_is_busy, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_move_to_a_node_without_its_image_waits_and_the_world_goes_on, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_word_of_a_resumed_world_is_believed_only_when_the_leadership_is_lost, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_checkpoint_behind_a_change_of_members_that_stays_waits, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_log_that_does_not_open_is_not_read_again_and_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_log_that_goes_bad_while_it_runs_is_kept_until_others_do_without_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_node_move_to_the_host_itself_while_a_move_is_under_way_is_busy, set_up, nodes_tear_down),
+        cmocka_unit_test_setup_teardown(test_node_move_to_a_node_without_its_image_waits_and_the_world_goes_on, set_up, nodes_tear_down),
+        cmocka_unit_test_setup_teardown(test_node_word_of_a_resumed_world_is_believed_only_when_the_leadership_is_lost, set_up, nodes_tear_down),
+        cmocka_unit_test_setup_teardown(test_node_checkpoint_behind_a_change_of_members_that_stays_waits, set_up, nodes_tear_down),
+        cmocka_unit_test_setup_teardown(test_node_log_that_does_not_open_is_not_read_again_and_again, set_up, nodes_tear_down),
+        cmocka_unit_test_setup_teardown(test_node_log_that_goes_bad_while_it_runs_is_kept_until_others_do_without_it, set_up, nodes_tear_down),
         cmocka_unit_test_setup_teardown(
-            test_node_checkpoint_outlasts_a_world_that_rewrites_its_pages, set_up, tear_down),
+            test_node_checkpoint_outlasts_a_world_that_rewrites_its_pages, set_up, nodes_tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

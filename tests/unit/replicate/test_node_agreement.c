@@ -10,11 +10,10 @@
 #include "consensus/message_types.h"
 #include "replicate/world/image_private.h"
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 30000, PAGE = 2000 };
 
-static struct nodes *nodes;
 static struct nodes_node *leader, *follower, *third;
 static uint64_t first_ids[NODES_MAX + 1];
 
@@ -28,9 +27,7 @@ static int set_up(void **state)
 {
     (void)state;
     nodes = nodes_create(3, 7);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
     settle(0);
     leader = nodes_host(nodes);
     follower = &nodes->node[leader->number % 3 + 1];
@@ -41,13 +38,6 @@ static int set_up(void **state)
     for (unsigned number = 1; number <= nodes->count; number++) {
         first_ids[number] = nodes_raft_id(&nodes->node[number]);
     }
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
     return 0;
 }
 
@@ -217,7 +207,7 @@ static void test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition
     assert_false(has(follower, CONDITION_MEMORY_ERRORS));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
 
 int main(void)
 {

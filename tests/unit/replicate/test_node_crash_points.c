@@ -9,18 +9,14 @@
 
 #include "include/abi_crashes.h"
 #include "replicate/world/crash_points.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, SEED = 9 };
-
-static struct nodes *nodes;
 
 static int start(unsigned count)
 {
     nodes = nodes_create(count, SEED);
-    for (unsigned number = 1; number <= count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
     bool whole = nodes_run(nodes, TURNS, nodes_whole);
     (void)nodes_run(nodes, 100, NULL);
     return whole ? 0 : -1;
@@ -36,13 +32,6 @@ static int set_up_three(void **state)
 {
     (void)state;
     return start(3);
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
 }
 
 static int64_t call(uint64_t number, uint64_t first, uint64_t second)
@@ -179,8 +168,8 @@ static void test_many_crashes_do_not_hide_a_loss(void **state)
                      -ABI_EINVAL);
 }
 
-#define OF_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, tear_down)
-#define OF_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, tear_down)
+#define OF_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
+#define OF_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
 
 int main(void)
 {

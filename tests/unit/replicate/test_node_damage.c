@@ -10,13 +10,11 @@
 
 #include "include/abi_crashes.h"
 #include "replicate/store/store_private.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/store_survey.h"
 
 /* Three leaves, in which every fourth page is zeros. LOST begins the second one. */
 enum { TURNS = 40000, FIRST = 1024, LOST = FIRST + STORE_FANOUT, END = FIRST + 3 * STORE_FANOUT };
-
-static struct nodes *nodes;
 
 static void settle(void)
 {
@@ -116,13 +114,6 @@ static int set_up_three(void **state)
 {
     (void)state;
     return start(3);
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
 }
 
 static void assert_intact(uint32_t first, uint32_t end)
@@ -227,16 +218,6 @@ static void test_reading_a_lost_leaf_does_not_give_it_up(void **state)
     assert_intact(FIRST, END);
 }
 
-static char answer[400];
-
-static void keep_first_line(void *context, const char *line)
-{
-    (void)context;
-    if (answer[0] == '\0') {
-        (void)snprintf(answer, sizeof answer, "%s", line);
-    }
-}
-
 /* NULL: none. */
 static struct node *elected(const struct nodes *all)
 {
@@ -258,10 +239,8 @@ static void request(const char *line, const char *wanted)
             fail_msg("%s: %s", line, answer);
         }
         nodes_turn(nodes);
-        answer[0] = '\0';
-        if (elected(nodes) != NULL) {
-            node_management_line(elected(nodes), line, strlen(line), keep_first_line, NULL);
-        }
+        const struct node *leader = elected(nodes);
+        (void)nodes_ask(leader != NULL ? &nodes->node[leader->boot->node_number] : NULL, line);
     }
 }
 
@@ -569,8 +548,8 @@ static void test_blank_node_is_rebuilt_after_a_peer_was_silent_about_a_lost_page
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
 }
 
-#define OF_ONE(name) cmocka_unit_test_setup_teardown(name, set_up_one, tear_down)
-#define OF_THREE(name) cmocka_unit_test_setup_teardown(name, set_up_three, tear_down)
+#define OF_ONE(name) cmocka_unit_test_setup_teardown(name, set_up_one, nodes_tear_down)
+#define OF_THREE(name) cmocka_unit_test_setup_teardown(name, set_up_three, nodes_tear_down)
 
 int main(void)
 {

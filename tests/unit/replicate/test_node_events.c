@@ -10,27 +10,14 @@
 #include <cmocka.h>
 
 #include "include/event.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 30000 };
-
-static struct nodes *nodes;
 
 static int set_up(void **state)
 {
     (void)state;
-    nodes = nodes_create(3, 11);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
-    return nodes_run(nodes, TURNS, nodes_whole) ? 0 : -1;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
+    return nodes_start(3, 11);
 }
 
 /* How many of the node's last lines are events of `kind` with `text` in them. */
@@ -171,7 +158,7 @@ static void test_node_events_lost_disk_is_told_and_when_all_is_there_again(void 
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_node_events_takeover_names_both_nodes_and_the_wait),
         TEST(test_node_events_lost_node_is_told_once_and_once_when_it_is_back),

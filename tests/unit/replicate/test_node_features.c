@@ -9,15 +9,12 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5 };
 
 /* Sets of include/cpu_features.h. UNSET: the node records none. */
 enum { UNSET = 0, LESSER = 1, GREATER = LESSER | 2, WITH_FMA = LESSER | 8 };
-
-static struct nodes *nodes;
-static char answer[8192];
 
 static int set_up(void **state)
 {
@@ -27,24 +24,9 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
-static void keep_answer(void *context, const char *line)
-{
-    (void)context;
-    (void)snprintf(answer + strlen(answer), sizeof answer - strlen(answer), "%s\n", line);
-}
-
 static bool answers(unsigned number, const char *line, const char *text)
 {
-    answer[0] = '\0';
-    node_management_line(nodes->node[number].node, line, strlen(line), keep_answer, NULL);
-    return strstr(answer, text) != NULL;
+    return strstr(nodes_ask(&nodes->node[number], line), text) != NULL;
 }
 
 static void restart(unsigned number, uint64_t features)
@@ -181,7 +163,7 @@ static void test_features_older_record_resumes_without_its_writer(void **state)
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
 
 int main(void)
 {

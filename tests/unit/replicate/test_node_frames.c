@@ -8,11 +8,10 @@
 
 #include "replicate/world/world_frames.h"
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { SETTLE_MS = 1500, LIMIT_MS = 500, FRAME_BYTES = 60 };
 
-static struct nodes *nodes;
 static struct nodes_node *source, *target;
 
 static void run(unsigned ms)
@@ -26,19 +25,10 @@ static int set_up(void **state)
     nodes = nodes_create(3, 5);
     nodes->asleep = true;
     nodes_use_programs_abi(nodes);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
     run(SETTLE_MS);
     source = nodes_host(nodes);
     target = &nodes->node[source->number % 3 + 1];
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
     return 0;
 }
 
@@ -145,7 +135,7 @@ static void test_frames_of_a_wrong_size_are_invalid(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_frames_of_a_whole_ring_follow_a_move),
         TEST(test_frames_after_a_move_follow_only_briefly),

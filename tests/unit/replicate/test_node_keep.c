@@ -9,46 +9,17 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, SEED = 5 };
-
-static struct nodes *nodes;
-static char answer[256];
 
 static int set_up(void **state)
 {
     (void)state;
-    nodes = nodes_create(3, SEED);
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
-    return nodes_run(nodes, TURNS, nodes_whole) ? 0 : -1;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
+    return nodes_start(3, SEED);
 }
 
 /* The first line of what it says. */
-static void keep_answer(void *context, const char *line)
-{
-    (void)context;
-    if (answer[0] == '\0') {
-        (void)snprintf(answer, sizeof answer, "%s", line);
-    }
-}
-
-static const char *ask(struct nodes_node *node, const char *line)
-{
-    answer[0] = '\0';
-    node_management_line(node->node, line, strlen(line), keep_answer, NULL);
-    return answer;
-}
-
 /* Ask until the checkpoint is there; returns its epoch. */
 static uint64_t keep(struct nodes_node *node, uint64_t epoch)
 {
@@ -56,7 +27,7 @@ static uint64_t keep(struct nodes_node *node, uint64_t epoch)
     unsigned long long kept = 0;
     (void)snprintf(line, sizeof line, "keep-checkpoint %llu", (unsigned long long)epoch);
     for (unsigned turn = 0; turn < TURNS && kept == 0; turn++) {
-        (void)sscanf(ask(node, line), "kept 1 epoch %llu", &kept);
+        (void)sscanf(nodes_ask(node, line), "kept 1 epoch %llu", &kept);
         nodes_turn(nodes);
     }
     assert_true(kept >= epoch);
@@ -109,7 +80,7 @@ static void test_node_lets_go_when_it_is_told_or_nobody_asks_any_more(void **sta
     (void)state;
     struct nodes_node *node = &nodes->node[2];
     (void)keep(node, nodes->committed);
-    assert_string_equal(ask(node, "keep-checkpoint none"), "ok");
+    assert_string_equal(nodes_ask(node, "keep-checkpoint none"), "ok\n");
     assert_null(store_pinned(node->node->store));
     (void)keep(node, nodes->committed);
     assert_non_null(store_pinned(node->node->store));
@@ -124,9 +95,9 @@ static void test_node_keeps_no_epoch_that_cannot_be(void **state)
                                         "keep-checkpoint -1", "keep-checkpoint 1 2"};
     (void)state;
     for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-        assert_non_null(strstr(ask(&nodes->node[3], lines[i]), "error INVALID"));
+        assert_non_null(strstr(nodes_ask(&nodes->node[3], lines[i]), "error INVALID"));
     }
-    assert_int_equal(strncmp(ask(&nodes->node[3], "keep-checkpoint 99999999"), "kept 0", 6), 0);
+    assert_int_equal(strncmp(nodes_ask(&nodes->node[3], "keep-checkpoint 99999999"), "kept 0", 6), 0);
 }
 
 int main(void)
@@ -136,5 +107,5 @@ int main(void)
         cmocka_unit_test(test_node_lets_go_when_it_is_told_or_nobody_asks_any_more),
         cmocka_unit_test(test_node_keeps_no_epoch_that_cannot_be),
     };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return cmocka_run_group_tests(tests, set_up, nodes_tear_down);
 }

@@ -8,14 +8,13 @@
 #include <cmocka.h>
 
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 #define MS 1000000ull
 #define HOUR (3600000 * MS)
 
 enum { LIMIT_MS = 3000, LONG_MS = 5000, SETTLE_MS = 1500, STAMPED = 'S', PLAIN = 'P' };
 
-static struct nodes *nodes;
 static unsigned stamped_sent, plain_sent;
 
 static void count_frame(void *context, const void *frame, size_t bytes)
@@ -87,13 +86,6 @@ static int set_up_three(void **state)
 {
     (void)state;
     return start(3);
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
 }
 
 /* The world's first two frames. */
@@ -331,8 +323,8 @@ static void test_calls_have_bounds(void **state)
     assert_int_equal(call(ABI_CALL_OUTAGE_EVENT, ABI_CONSOLE_ADDRESS, 2), -ABI_EAGAIN);
 }
 
-#define ON_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, tear_down)
-#define ON_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, tear_down)
+#define ON_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
+#define ON_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
 
 int main(void)
 {

@@ -8,23 +8,14 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, FIRST = 1024, PAGES = 1500, FRAMES = 600, HOT = 20, READ_NS = 200000 };
-
-static struct nodes *nodes;
 
 static int set_up(void **state)
 {
     (void)state;
     nodes = nodes_create(3, 5);
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
     return 0;
 }
 
@@ -281,7 +272,7 @@ static void test_follower_with_too_few_frames_stands_aside_and_says_so(void **st
     assert_true(nodes_said(small, "give the node more memory"));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
 
 int main(void)
 {

@@ -8,11 +8,10 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 enum { TURNS = 20000, FIRST_INCARNATION = 101 };
 
-static struct nodes *nodes;
 static struct boot_first first;
 
 static int set_up(void **state)
@@ -26,13 +25,6 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
 static void blank(struct nodes_node *node)
 {
     memset(node->fake.disk.current, 0, NODES_DISK_BYTES);
@@ -41,9 +33,7 @@ static void blank(struct nodes_node *node)
 
 static void power_on_all(void)
 {
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
 }
 
 static void test_node_first_start_of_blank_disks_is_a_cluster(void **state)
@@ -148,7 +138,7 @@ static void test_node_leaving_host_that_nobody_can_follow_may_go(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
     const struct CMUnitTest tests[] = {
         TEST(test_node_first_start_of_blank_disks_is_a_cluster),
         TEST(test_node_first_start_of_disks_that_were_never_admitted_is_a_cluster),

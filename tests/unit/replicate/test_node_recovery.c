@@ -11,7 +11,7 @@
 
 #include "include/management.h"
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 
 #define SECOND_NS 1000000000ll
 #define DAY_NS (86400 * SECOND_NS)
@@ -19,8 +19,6 @@
 
 enum { TURNS = 20000, HARDWARE_READ_MS = 5500 };
 
-static struct nodes *nodes;
-static char answer[MANAGEMENT_ANSWER_BYTES_MAX];
 static int64_t hardware_ahead_ns;
 
 static uint64_t read_hardware(void *context)
@@ -58,9 +56,7 @@ static void power_cycle(void)
             nodes_power_cut(&nodes->node[number]);
         }
     }
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
     settle();
 }
 
@@ -88,27 +84,9 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    nodes_destroy(nodes);
-    return 0;
-}
-
-static void add_line(void *context, const char *line)
-{
-    const size_t length = strlen(answer);
-    (void)context;
-    (void)snprintf(answer + length, sizeof answer - length, "%s\n", line);
-}
-
 static bool leader_says(const char *line, const char *part)
 {
-    answer[0] = '\0';
-    if (nodes_host(nodes) != NULL) {
-        node_management_line(nodes_host(nodes)->node, line, strlen(line), add_line, NULL);
-    }
-    return strstr(answer, part) != NULL;
+    return strstr(nodes_ask(nodes_host(nodes), line), part) != NULL;
 }
 
 static void request(const char *line, const char *done)
@@ -354,8 +332,8 @@ static void test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off(
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-#define FIRST_BOOT(name) cmocka_unit_test_setup_teardown(name, set_up_off, tear_down)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
+#define FIRST_BOOT(name) cmocka_unit_test_setup_teardown(name, set_up_off, nodes_tear_down)
     const struct CMUnitTest tests[] = {
         FIRST_BOOT(test_late_first_boot_has_the_time_from_its_start),
         FIRST_BOOT(test_first_boot_waits_for_the_time_of_a_majority),

@@ -13,21 +13,17 @@
 #include "include/abi.h"
 #include "include/management.h"
 #include "replicate/world/world_internal.h"
-#include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/store_survey.h"
 
 enum { TURNS = 20000, SEED = 9 };
 
-static struct nodes *nodes;
-static char answer[MANAGEMENT_ANSWER_BYTES_MAX];
 static uint64_t token;
 
 static int start(unsigned count)
 {
     nodes = nodes_create(count, SEED);
-    for (unsigned number = 1; number <= count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
     bool whole = nodes_run(nodes, TURNS, nodes_whole);
     (void)nodes_run(nodes, 100, NULL);
     return whole ? 0 : -1;
@@ -65,28 +61,13 @@ static int tear_down(void **state)
 
 /* -- asking -- */
 
-static void add_line(void *context, const char *line)
-{
-    size_t length = strlen(answer);
-    (void)context;
-    assert_true(length + strlen(line) + 2 <= sizeof answer);
-    (void)snprintf(answer + length, sizeof answer - length, "%s\n", line);
-}
-
-static const char *ask(const struct nodes_node *node, const char *line)
-{
-    answer[0] = '\0';
-    node_management_line(node->node, line, strlen(line), add_line, NULL);
-    return answer;
-}
-
 /* Once, of who leads. False: it is not done, and has not failed. */
 static bool ask_leader(const char *line)
 {
     for (unsigned number = 1; number <= nodes->count; number++) {
         const struct nodes_node *node = &nodes->node[number];
         if (node->node != NULL && node->node->leading) {
-            return strstr(ask(node, line), " 0\nok\n") == NULL;
+            return strstr(nodes_ask(node, line), " 0\nok\n") == NULL;
         }
     }
     return false;
@@ -211,9 +192,7 @@ static void cut_all_power(void)
     for (unsigned number = 1; number <= nodes->count; number++) {
         nodes_power_cut(&nodes->node[number]);
     }
-    for (unsigned number = 1; number <= nodes->count; number++) {
-        nodes_power_on(&nodes->node[number]);
-    }
+    nodes_power_on_all();
 }
 
 static void assert_versions(const struct nodes_node *node, uint32_t version)
@@ -316,7 +295,7 @@ static void test_rewind_brings_a_stopped_world_back(void **state)
     node_world_faulted(nodes_host(nodes)->node, "a test stops it");
     (void)rest();
     (void)go_back(moment);
-    assert_says(ask(nodes_host(nodes), "status"), "world main state running");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), "world main state running");
     assert_all_count(then);
 }
 
@@ -419,7 +398,7 @@ static void test_rewind_to_a_rotten_moment_leaves_the_world_as_it_is(void **stat
     rot_a_page(nodes_host(nodes), moment);
     assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error CORRUPT");
     assert_says(request("rewind %llu %u", (unsigned long long)++token, moment), "error CORRUPT");
-    assert_says(ask(nodes_host(nodes), "moments"), "nodes 1 name before\n");
+    assert_says(nodes_ask(nodes_host(nodes), "moments"), "nodes 1 name before\n");
     assert_all_count(now);
     work(50);
     assert_true(rest() > now);
@@ -587,7 +566,7 @@ static void test_moments_keep_themselves_but_not_at_rest(void **state)
     (void)state;
     struct nodes_node *host = nodes_host(nodes);
     const struct moment_list *list = &host->node->keeper.list;
-    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    assert_string_equal(nodes_ask(host, "moments every 100"), "ok\n");
     work(2000);
     (void)rest();
     (void)nodes_run(nodes, 200, NULL);
@@ -682,7 +661,7 @@ static void test_nothing_is_dropped_while_a_third_of_the_disk_is_free(void **sta
     assert_true(store_points_slots(node->store) > 12032 / 2);
     assert_int_equal(node->keeper.list.count, 8);
     assert_true(all_hold_all(nodes));
-    assert_says(ask(nodes_host(nodes), "moments"), "short_ms 0 ");
+    assert_says(nodes_ask(nodes_host(nodes), "moments"), "short_ms 0 ");
 }
 
 static void test_oldest_scheduled_moments_go_for_room_with_an_event(void **state)
@@ -701,14 +680,14 @@ static void test_oldest_scheduled_moments_go_for_room_with_an_event(void **state
     assert_null(restore_point_in(&node->keeper.list, oldest));
     assert_event("(scheduled) is dropped: the disks are nearly full", oldest);
     assert_int_not_equal(node->keeper.list.short_ms, 0);
-    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
 }
 
 static void test_room_is_made_though_a_moment_is_always_due(void **state)
 {
     (void)state;
     struct nodes_node *host = nodes_host(nodes);
-    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    assert_string_equal(nodes_ask(host, "moments every 100"), "ok\n");
     for (uint8_t i = 0; i < 12; i++) {
         fill_pages(1400, i + 1);
         uint32_t number = host->node->keeper.list.last_number;
@@ -829,9 +808,9 @@ static void test_lost_name_is_reported_until_it_is_dropped(void **state)
     assert_event("(first) is lost", first);
     cut_all_power();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
-    assert_says(ask(nodes_host(nodes), "status"), " lost 1 oldest 2\n");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), " lost 1 oldest 2\n");
     assert_says(request("moments drop %u", first), "dropped 1");
-    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
 }
 
 static void test_name_is_not_lost_while_a_node_may_have_it(void **state)
@@ -845,14 +824,14 @@ static void test_name_is_not_lost_while_a_node_may_have_it(void **state)
     store_moment_forget(other_follower()->node->store, number);
     store_moment_forget(nodes_host(nodes)->node->store, number);
     (void)nodes_run(nodes, 200, NULL);
-    assert_says(ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), " lost 0 oldest 0\n");
     nodes_power_on(absent);
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
     for (unsigned node = 1; node <= nodes->count; node++) {
         store_moment_forget(nodes->node[node].node->store, number);
     }
     (void)nodes_run(nodes, 200, NULL);
-    assert_says(ask(nodes_host(nodes), "status"), " lost 1 oldest 1\n");
+    assert_says(nodes_ask(nodes_host(nodes), "status"), " lost 1 oldest 1\n");
 }
 
 static void test_held_moment_outlasts_the_schedule_and_others_until_released(void **state)
@@ -865,14 +844,14 @@ static void test_held_moment_outlasts_the_schedule_and_others_until_released(voi
     assert_says(request("moments hold 6 %u", number), "readers 2");
     assert_says(request("moments hold 6 %u", number), "readers 2");
     assert_says(request("moments release 5 %u", number), "readers 1");
-    assert_string_equal(ask(host, "moments every 100"), "ok\n");
+    assert_string_equal(nodes_ask(host, "moments every 100"), "ok\n");
     for (unsigned i = 0; i < 12; i++) {
         (void)fill_and_keep(1200, "+");
     }
-    assert_null(strstr(ask(host, "moments"), "short_ms 0 "));
+    assert_null(strstr(nodes_ask(host, "moments"), "short_ms 0 "));
     assert_true(is_held(number));
     assert_int_equal(number, 1);
-    assert_says(ask(host, "moments release 6 1"), "readers 0");
+    assert_says(nodes_ask(host, "moments release 6 1"), "readers 0");
     for (unsigned i = 0; i < 12 && is_held(number); i++) {
         (void)fill_and_keep(1200, "+");
     }
@@ -912,7 +891,7 @@ static void test_disks_have_a_table_only_with_restore_points(void **state)
         assert_true(store_checkpoint(node->store)->raft_index >= node->keeper.list_index);
     }
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
-    assert_says(ask(follower(), "moments"), "moments count 0 takes 0 ");
+    assert_says(nodes_ask(follower(), "moments"), "moments count 0 takes 0 ");
 }
 
 static void test_first_moment_and_a_retention_need_no_absent_node(void **state)
@@ -926,7 +905,7 @@ static void test_first_moment_and_a_retention_need_no_absent_node(void **state)
     nodes_power_on(node);
     assert_true(nodes_run(nodes, TURNS, all_hold_all));
     assert_true(store_moment_held(node->node->store, number));
-    assert_says(ask(node, "moments"), "every_min 5 keep_min 60");
+    assert_says(nodes_ask(node, "moments"), "every_min 5 keep_min 60");
 }
 
 static void assert_all_say(const char *part)
@@ -934,7 +913,7 @@ static void assert_all_say(const char *part)
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     (void)nodes_run(nodes, 300, NULL);
     for (unsigned number = 1; number <= nodes->count; number++) {
-        assert_says(ask(&nodes->node[number], "moments"), part);
+        assert_says(nodes_ask(&nodes->node[number], "moments"), part);
     }
 }
 
@@ -965,7 +944,7 @@ static void test_retention_expires_only_scheduled_points_also_at_rest(void **sta
     const struct moment_list *list = &nodes_host(nodes)->node->keeper.list;
     const uint32_t named = keep("mine"), undo = keep("-");
     assert_says(request("moments retention 10 60"), "set 1");
-    assert_string_equal(ask(nodes_host(nodes), "moments every 100"), "ok\n");
+    assert_string_equal(nodes_ask(nodes_host(nodes), "moments every 100"), "ok\n");
     work(500);
     (void)rest();
     assert_true(list->count > 3);
@@ -1009,7 +988,7 @@ static void test_bad_requests_are_refused(void **state)
                                         "rewind 99999999999999999999 1",
                                         "moments keep 1 abcdefghijklmnopqrstuvwxyzabcdef"};
     for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-        assert_says(ask(nodes_host(nodes), lines[i]), "error INVALID");
+        assert_says(nodes_ask(nodes_host(nodes), lines[i]), "error INVALID");
     }
     assert_says(request("rewind 5 1"), "error NOT_FOUND");
     for (unsigned i = 0; i < MOMENTS_MAX + 2; i++) {
@@ -1021,7 +1000,7 @@ static void test_bad_requests_are_refused(void **state)
         }
     }
     assert_says(request("moments keep 7778 one-more"), "error FULL");
-    assert_says(ask(nodes_host(nodes), "moments"), "moments count 60 ");
+    assert_says(nodes_ask(nodes_host(nodes), "moments"), "moments count 60 ");
 }
 
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)

@@ -65,7 +65,7 @@ static void test_first_roster_survives_a_failure_at_each_write(void **state)
     for (unsigned write = 0; write < FIRST_ADOPTION_WRITES; write++) {
         for (size_t at = 0; at < sizeof sizes / sizeof *sizes; at++) {
             commit_with_failure(write, sizes[at]);
-            (void)tear_down(state);
+            (void)nodes_tear_down(state);
             (void)set_up_one(state);
         }
     }
