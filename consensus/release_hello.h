@@ -1,19 +1,19 @@
-/* What a node says of its release and its machine, in `flags` of the hello (consensus/peers.h). That
- * is signed, and precedes all messages.
+/* What a node says of its release and its machine, in `flags` of the hello (consensus/peers.h).
+ * That is signed, and precedes all messages.
  *
  *   bits  0 to  7   used by the group (consensus/group_internal.h)
  *   bits  8 to 31   release: patch, minor, major, a byte each
  *   bits 32 to 63   capabilities; unknown ones are ignored
  *
- * A peer that is older than the previous release gets no link, and nothing that it says is believed.
- * A newer one decides by itself. So a new message needs only a test of its receiver's release, for
- * one release.
+ * A peer that is older than the previous release gets no link, and its refusals are ignored. A
+ * newer one decides by itself. So a new message needs only a test of its receiver's release, until
+ * the next one.
  *
  * A capability describes a machine. One that a world comes to depend on is used only while every
  * voter is connected and has it (node_capabilities), because an absent node may return without it.
  *
- * Data that persists in the log, a checkpoint or a world needs its own version number. An older node
- * that finds it then refuses to join and leaves its disk unchanged, instead of misreading it. */
+ * Data that persists in the log, a checkpoint or a world needs its own version number. An older
+ * node that finds it then refuses to join and leaves its disk unchanged. */
 #ifndef EIDOLON_CONSENSUS_RELEASE_HELLO_H
 #define EIDOLON_CONSENSUS_RELEASE_HELLO_H
 
@@ -35,7 +35,7 @@ enum {
     CAPABILITY_WALL_STATE = 1u << 16,
 };
 /* Always sent, never tested. The previous release withholds messages from a peer without them. Bit
- * 21 also makes it finalize its disk before it accepts a link, so all that is sent is safe there. */
+ * 21 also makes it finalize its disk before it accepts a link, so it may be sent any format. */
 #define CAPABILITIES_CONSTANT 0x3c3113afu
 
 struct release_hello {

@@ -80,8 +80,8 @@ void handshake_start(struct handshake *handshake, const struct channel_config *c
 /* Initiator: make the offer. */
 void handshake_offer(struct handshake *handshake, const struct channel_config *config, struct handshake_opening *offer);
 
-/* Does an owner's offer claim this public key? Since release 0.14 its nonce ends with a hash of the
- * key, so that a server can choose among several. Only the handshake proves the claim. */
+/* Does an owner's offer claim this public key? Its nonce ends with a hash of the key, so
+ * that a server can choose among several. Only the handshake proves the claim. */
 bool handshake_claims(const struct handshake_opening *offer,
                       const uint8_t key[IDENTITY_PUBLIC_BYTES]);
 

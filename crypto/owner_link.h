@@ -93,7 +93,7 @@ void owner_link_close(struct owner_link *link);
 /* Whether the peer is authenticated. */
 bool owner_link_is_up(const struct owner_link *link);
 
-/* Whether the link is up, and the peer supports binary data (since release 0.14). */
+/* Whether the link is up, and the peer supports binary data. */
 bool owner_link_has_data(const struct owner_link *link);
 
 /* How many bytes owner_link_input is sure to consume: 1..CHANNEL_FRONT_BYTES_MAX. The link must not

@@ -59,7 +59,7 @@ struct owner_server_config {
 /* A roster's administrators, and the signer of a proposal. */
 enum { OWNER_KEYS_MAX = 9 };
 struct owner_keys {
-    unsigned count; /* from 1. A client before release 0.14 must have the first */
+    unsigned count; /* from 1. An offer that claims none is tried with the first */
     uint8_t of[OWNER_KEYS_MAX][IDENTITY_PUBLIC_BYTES];
 };
 

@@ -46,8 +46,7 @@ struct boot_config {
     uint8_t world_address[4];
     uint8_t world_mac[6];
     uint8_t timers_fixed : 4;       /* 1: heartbeat and election timeout do not adapt */
-    /* The cluster's cores less one, in the upper half of that byte. A kernel before release 0.14
-     * reads the whole byte: it runs on one core, with fixed timers. */
+    /* The cluster's cores less one, in the upper half of that byte. */
     uint8_t extra_cores : 4;
     uint8_t time_server[4];         /* IPv4 */
     uint8_t time_server_port[2];    /* little-endian; 0: there is none */

@@ -17,7 +17,7 @@
 #include "include/status.h"
 
 #define BOOT_FIRST_MAGIC 0x5453524946444945ull /* "EIDFIRST" */
-#define BOOT_FIRST_VERSION 2u /* version 1 has the same fields */
+#define BOOT_FIRST_VERSION 2u                  /* version 1 has the same fields */
 
 struct boot_first {
     uint64_t magic;

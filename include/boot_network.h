@@ -39,8 +39,8 @@ struct boot_network {
     /* 0 at creation; `eidolon restore` sets a random value. A world that sees it change resets its
      * external connections. */
     uint64_t history;
-    struct vlan vlan;  /* since release 0.13; a rolling restart may change it */
-    uint64_t revision; /* each `network set` raises it (since release 0.14) */
+    struct vlan vlan;  /* a rolling restart may change it */
+    uint64_t revision; /* each `network set` raises it */
     uint64_t checksum; /* hash64(BOOT_NETWORK_MAGIC, everything before this field) */
 };
 

@@ -6,8 +6,8 @@
  *
  * TIME is the wall-clock time of the majority of nodes, in ms since 1970 (UTC); 0: unknown. So the
  * log alone dates each event, even across restarts. KIND is one of the stable words below; more may
- * be added. Older releases mark no events. Input from a world, a peer or a user never begins a
- * line's text, so it cannot forge one.
+ * be added. Input from a world, a peer or a user never begins a line's text, so it cannot forge
+ * one.
  *
  *   start      a node has started           `takeover` a failover
  *   move       a planned move               node       another node is lost, or back

@@ -14,7 +14,7 @@
 enum {
     REPLICATE_PAGE_BYTES = 4096,
     REPLICATE_LINE_BYTES = 64, /* of a processor's cache; a page has 64 */
-    /* Pages that an epoch may change unless it grows (replicate/world/epoch_size.h). Every release
+    /* Pages that an epoch may change unless it grows (replicate/world/epoch_size.h). Every node
      * applies so many, in one step. */
     DIRTY_PAGES_MAX = 1024,
     /* A large epoch fits the smallest node's pool. A wide one needs 16 MiB more of buffers, which

@@ -150,9 +150,7 @@ static void take_chunk(struct builtin_agent *agent, struct builtin_request *requ
     if (!builtin_take_number(&rest, UINT32_MAX, &request->position) || rest[0] != 0 ||
         request->data_bytes == 0 || request->data_bytes > CHUNK_BYTES) {
         /* An older command would never confirm the kernel. */
-        builtin_reply_error(agent, request, STATUS_INVALID,
-                            "expected an offset and binary data; the command and its background "
-                            "process must be of release 0.14 or later");
+        builtin_reply_error(agent, request, STATUS_INVALID, "expected an offset and binary data");
     } else if (request->position == 0) {
         begin_upload(agent, request);
     } else if (request->position != agent->slots.received || request->position % BLOCK_BYTES != 0) {

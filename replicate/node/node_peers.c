@@ -35,7 +35,8 @@ static enum status accept_hello(void *context, unsigned peer, unsigned lane,
         *reason = PEERS_REASON_NOT_NOW;
         return STATUS_REFUSED;
     }
-    return group_accept_hello(node->group, peer, peers_greeting_of(node->peers, peer, lane), reason);
+    return group_accept_hello(node->group, peer, peers_greeting_of(node->peers, peer, lane),
+                              reason);
 }
 
 static void peer_up(void *context, unsigned peer, unsigned lane, const struct peers_hello *hello)

@@ -1,7 +1,7 @@
 /* The ledger: what a page store would otherwise have to find by walking all its maps.
  *
- * Its header is in the block of the checkpoint's record, so the superblock vouches for it. Releases
- * up to 0.6 ignore it and write zeros there, and a survey then rebuilds it.
+ * Its header is in the block of the checkpoint's record, so the superblock vouches for it. An old
+ * disk has zeros there, and a survey then rebuilds it.
  *
  * Its blocks are numbered, and sealed as SEAL_LEDGER with their number. A block of zeros has no slot.
  * The header holds the first references, and the index blocks the others, in order. */
@@ -57,7 +57,7 @@ struct scrub_position {
     uint64_t ended_ms;
     uint32_t moment; /* 0: the checkpoint */
     uint32_t cursor, done;
-    uint32_t lost; /* blocks that could not be repaired; 0 up to release 0.8 */
+    uint32_t lost; /* blocks that could not be repaired */
 };
 
 struct ledger_header {
@@ -71,7 +71,7 @@ struct ledger_header {
     struct measure measures[MOMENTS_MAX]; /* in the order of the table */
     struct disk_block_reference references[LEDGER_HEADER_REFERENCES];
     /* The free slots of this block of the bitmap, counted from 1, and of all later ones need no
-     * discard. 0: unknown, as up to release 0.13. */
+     * discard. 0: unknown. */
     uint32_t swept_from;
     uint32_t reserved; /* zero */
 };

@@ -94,7 +94,7 @@ struct page_source store_source(struct store *store);
  * the loop. *out is borrowed; NULL: they are too many, or cannot be told. BUSY: call again. */
 MUST_CHECK enum status store_list_stale(struct store *store, const struct stale_pages **out);
 /* The checkpoint becomes the base; *out is for image_restart. BUSY: call again soon; only a checkpoint
- * of release 0.1 is read for this. CORRUPT, IO_ERROR. */
+ * without checks is read for this. CORRUPT, IO_ERROR. */
 MUST_CHECK enum status store_rebase(struct store *store, struct image_sums *out);
 /* The image has passed an installed checkpoint by applying the log. That agrees with the base in all
  * pages but the unsaved ones, and takes its place, so that the disk need not hold both. */

@@ -16,7 +16,7 @@ enum { STORE_FANOUT = 64, STORE_LEVELS_MAX = 5, STORE_SUMMARY_BYTES = 16 };
 /* A page of the checkpoint. All zero: absent. */
 struct store_page_reference {
     uint32_t slot;
-    uint32_t check;         /* page_check; 0: not known, as release 0.1 wrote it */
+    uint32_t check;         /* page_check; 0: not known, on an old disk */
     uint64_t hash;          /* image_hash_content */
     uint8_t nonce[24];
     uint8_t tag[16];
@@ -26,7 +26,7 @@ union store_node {
     struct store_page_reference pages[STORE_FANOUT]; /* level 1; zeros follow */
     struct {
         struct disk_block_reference nodes[STORE_FANOUT];
-        /* Of each child: seal_summary of its outline. Zeros: not known, as up to release 0.6. */
+        /* Of each child: seal_summary of its outline. Zeros: not known, on an old disk. */
         uint8_t summaries[STORE_FANOUT][STORE_SUMMARY_BYTES];
     };
     uint8_t bytes[DISK_BLOCK_BYTES];

@@ -29,7 +29,7 @@ static enum status load_record(struct store *store, struct load *load)
     return install_check(store, &load->checkpoint) == STATUS_OK ? STATUS_OK : STATUS_INVALID;
 }
 
-/* Releases up to 0.6 stored no totals. They follow from the differences to the checkpoint. */
+/* An old disk has no totals. They follow from the differences to the checkpoint. */
 static enum status count_step(struct store *store, struct load *load)
 {
     const bool adds = load->stage == LOAD_ADDED;

@@ -60,7 +60,7 @@ void repairs_leave_checkpoint(struct store *store)
     }
 }
 
-/* Releases up to 0.14.2 replaced a lost leaf by pages without a tag, which nothing can repair. */
+/* On an old disk a lost leaf may have become pages without a tag, which nothing can repair. */
 static bool is_written_off(const struct store_page_reference *reference)
 {
     return (hash64_load(reference->tag) | hash64_load(reference->tag + 8)) == 0;

@@ -1,4 +1,4 @@
-/* The survey rebuilds the bitmap from all maps: on a disk of release 0.6 or earlier, and after damage.
+/* The survey rebuilds the bitmap from all maps: on an old disk that has none, and after damage.
  * It reads each node once, however many maps share it. Only commits wait for it. */
 #include <stdio.h>
 

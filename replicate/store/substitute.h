@@ -3,7 +3,7 @@
  * A parent holds the nonce and tag of its child, which a rebuilt child cannot match: its own
  * children are in other slots. So a substitute carries its nonce and tag, and is sealed for the tag
  * that the parent holds. No parent changes, and every map that shares the slot is repaired at once.
- * Releases up to 0.8 take a substitute for a damaged block. */
+ */
 #ifndef EIDOLON_REPLICATE_SUBSTITUTE_H
 #define EIDOLON_REPLICATE_SUBSTITUTE_H
 

@@ -4,10 +4,9 @@
  * crashes again and again keeps the first ones, which hold the objects, and it costs the other
  * restore points no more than these rows.
  *
- * Format: older releases reject a list with a kind that they do not know, and a crash cannot wait
- * until all nodes are connected and upgraded. So a crash point is stored as MOMENT_BEFORE_REWIND,
- * with which it ranks, and with 999 as the milliseconds of its time. No other restore point gets
- * that combination any more. Use moment_kind_of wherever a kind is shown. */
+ * Format: a crash point is stored as MOMENT_BEFORE_REWIND, with which it ranks, and with 999 as the
+ * milliseconds of its time. No other new restore point gets that combination. Use moment_kind_of
+ * wherever a kind is shown. */
 #ifndef EIDOLON_REPLICATE_CRASH_POINTS_H
 #define EIDOLON_REPLICATE_CRASH_POINTS_H
 

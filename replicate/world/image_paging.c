@@ -41,7 +41,7 @@ enum status image_load_sums(struct image *image, uint32_t page, struct page **ou
         if (status != STATUS_OK) {
             return status;
         }
-        if (sums.hash != 0 && sums.check == 0) { /* release 0.1 stored no check */
+        if (sums.hash != 0 && sums.check == 0) { /* stored without a check */
             return image_load(image, page, 0, out);
         }
         entry = image_add_entry(image, page, &sums);

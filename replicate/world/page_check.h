@@ -1,8 +1,8 @@
 /* A second page checksum, the *check*, for contents whose hashes collide.
  *
  * hash64 multiplies words of the content with each other. Content that equals one of its constants
- * can make a factor 0 or 2^64 - 1, which erases the other factor and all earlier input. Release 0.1
- * compares and stores that hash, so it cannot change, and the check supplements it.
+ * can make a factor 0 or 2^64 - 1, which erases the other factor and all earlier input. Disks
+ * store that hash, so it cannot change, and the check supplements it.
  *
  * Here the second factor is a constant, so no content can erase the state. It guards against
  * faults, not attackers. It is part of the disk and wire formats, and must never change. */

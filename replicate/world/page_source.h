@@ -12,7 +12,7 @@
 
 enum { PAGE_SOURCE_RETRY_NS = 1000000 };
 
-/* Both are 0 for a page of zeros. `check` alone is 0 if release 0.1 stored the page. */
+/* Both are 0 for a page of zeros. `check` alone is 0 if an old disk has none. */
 struct page_sums {
     uint64_t hash;
     uint32_t check;

@@ -5,9 +5,8 @@
  * retention policy. Fixed size, little-endian, no padding. Validate input from peers and disks with
  * moment_list_check.
  *
- * Each change is one log entry with the whole new list. To Raft and older releases it is a one-part
- * epoch of the world MOMENT_LIST_WORLD. Older releases do not know its delta version, and stop
- * there. A blank list is not stored on disk. */
+ * Each change is one log entry with the whole new list. To Raft it is a one-part epoch of the world
+ * MOMENT_LIST_WORLD. A blank list is not stored on disk. */
 #ifndef REPLICATE_WORLD_RESTORE_POINT_LIST_H
 #define REPLICATE_WORLD_RESTORE_POINT_LIST_H
 
@@ -96,7 +95,7 @@ void moment_list_clear(struct moment_list *list);
 /* UNKNOWN_VERSION: a later release's. INVALID: a field is out of range, or out of order. */
 MUST_CHECK enum status moment_list_check(const struct moment_list *list);
 
-/* Is its retention other than the default? Releases before 0.14 refuse such a list. */
+/* Is its retention other than the default? */
 bool retention_is_set(const struct moment_list *list);
 /* Has it neither that nor restore points? */
 bool moment_list_is_blank(const struct moment_list *list);

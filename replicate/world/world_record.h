@@ -19,7 +19,7 @@ enum { WORLD_NUMBER = 1 };
 
 enum { WORLD_SEGMENTS_MAX = 12, WORLD_REGISTERS_BYTES = 1024, WORLD_REASON_BYTES = 216 };
 
-/* In `registers`, where earlier releases keep zeros: 8 bytes with the processor features that the
+/* In `registers`, where an old record has zeros: 8 bytes with the processor features that the
  * world has seen (include/cpu_features.h). */
 enum { WORLD_REGISTERS_FEATURES_OFFSET = 288 };
 
@@ -65,9 +65,8 @@ struct world_record {
     uint32_t stop_code;           /* enum world_stop_code, or what the world gave ABI_CALL_EXIT */
     struct world_segment segments[WORLD_SEGMENTS_MAX];
     char stop_reason[WORLD_REASON_BYTES]; /* text, zero-terminated */
-    /* Sum of all pages' checks (replicate/world/page_check.h) at the end of `checks_epoch`. A host of
-     * release 0.1 leaves here what it found: so it says nothing unless that is the record's own
-     * epoch. */
+    /* Sum of all pages' checks (replicate/world/page_check.h) at the end of `checks_epoch`. In an old
+     * record it can be outdated, so it says nothing unless that is the record's own epoch. */
     uint64_t checks, checks_epoch;
     _Alignas(64) uint8_t registers[WORLD_REGISTERS_BYTES]; /* kernel/user.h: opaque here; the kernel sanitises on entry and loads the
                                                             * floating-point state from where it lies, which must be aligned */

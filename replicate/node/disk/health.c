@@ -67,8 +67,9 @@ static void report(struct node *node)
     };
     node->disk_told_ns = node_now_ns(node);
     FOR_EACH_NODE (peer, node_peers(node)) {
-        enum status status = peers_send(node->peers, peer, PEERS_LANE_RAFT,
-                                        NODE_MESSAGE_DISK_HEALTH, &message, sizeof message, NULL, 0);
+        enum status status =
+            peers_send(node->peers, peer, PEERS_LANE_RAFT, NODE_MESSAGE_DISK_HEALTH, &message,
+                       sizeof message, NULL, 0);
         (void)status; /* it is told again soon */
     }
 }

@@ -5,7 +5,8 @@
 static void send_roster(struct node *node, unsigned peer, unsigned lane)
 {
     const struct roster *roster = &node->roster.state->current;
-    if (!peers_is_up(node->peers, peer, lane) || roster->head.generation == 0 || !node_takes_part(node)) {
+    if (!peers_is_up(node->peers, peer, lane) || roster->head.generation == 0 ||
+        !node_takes_part(node)) {
         return;
     }
     struct roster_message header = {.generation = roster->head.generation};

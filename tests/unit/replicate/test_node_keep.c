@@ -97,7 +97,8 @@ static void test_node_keeps_no_epoch_that_cannot_be(void **state)
     for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         assert_non_null(strstr(nodes_ask(&nodes->node[3], lines[i]), "error INVALID"));
     }
-    assert_int_equal(strncmp(nodes_ask(&nodes->node[3], "keep-checkpoint 99999999"), "kept 0", 6), 0);
+    assert_int_equal(strncmp(nodes_ask(&nodes->node[3], "keep-checkpoint 99999999"), "kept 0", 6),
+                     0);
 }
 
 int main(void)
