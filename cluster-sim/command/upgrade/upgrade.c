@@ -18,7 +18,6 @@
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/upgrade/upgrade_finalize.h"
 #include "cluster-sim/command/upgrade/upgrade_metal.h"
 #include "cluster-sim/command/upgrade/upgrade_restart.h"
 #include "cluster-sim/command/upgrade/upgrade_world.h"
@@ -30,9 +29,9 @@ static const struct command_option to_option = {
             "from before the last upgrade",
     .fallback = "this command's kernel"};
 static const struct command_option finalize_option = {
-    "--finalize", .help =
-                      "after an upgrade: use the faster formats of release 0.12, which rules out a "
-                      "downgrade to an older release"};
+    "--finalize", .refused =
+                      "it was removed, as each node now finalizes its own disk; run `upgrade` "
+                      "without it, and see \"Removals\" in CHANGELOG.md"};
 
 #define KERNEL_NEXT "kernel.next"
 #define KERNEL_BEFORE "kernel.before"
@@ -350,13 +349,7 @@ enum outcome upgrade_cluster(struct cluster *cluster, const char *named)
 
 static enum outcome run_upgrade(struct cluster *cluster, const struct arguments *arguments)
 {
-    const char *named = arguments_option(arguments, &to_option);
-    if (!arguments_has(arguments, &finalize_option)) {
-        return upgrade_cluster(cluster, named);
-    }
-    return named == NULL ? upgrade_finalize(cluster)
-                         : outcome_fail(OUTCOME_USAGE, "--finalize changes no kernel: run upgrade "
-                                                       "with --to first, then with --finalize");
+    return upgrade_cluster(cluster, arguments_option(arguments, &to_option));
 }
 
 const struct command cmd_upgrade = {

@@ -165,8 +165,7 @@ ARGUMENTS = {
              "-o": "forgiving settings_and_readiness"},
     "ntp": {"ADDRESS": "DIR somewhere => somewhere", "--step": "upgrade_clock steps_it_back",
             "-o": "forgiving settings_and_readiness"},
-    "upgrade": {"--to": "DIR --to missing => missing",
-                "--finalize": "DIR --finalize --to other => changes no kernel"},
+    "upgrade": {"--to": "DIR --to missing => missing"},
     "resize": {"--cores": "DIR --cores 0 => 1 to 16",
                "--cpu": "HOSTED --cpu x86-64-v4 => x86-64-v2 or x86-64-v3",
                **dict.fromkeys(["--size", "--memory", "--world-memory", "--disk"],
@@ -422,7 +421,7 @@ class Table(fakes.FakeTestCase):
                         "with release 0.17.0", "CHANGELOG.md")
 
     def test_a_removed_option_names_its_upgrade_step(self):
-        for words in [("create", "c", "--protection-keys")]:
+        for words in ("upgrade", "c", "--finalize"), ("create", "c", "--protection-keys"):
             self.assertExit(eidolon(*words), USAGE, "was removed", "CHANGELOG.md")
 
     def test_each_command_is_in_the_page_on_data_loss(self):

@@ -301,7 +301,7 @@ static const char *find_obstacle(const struct cluster *cluster, const struct clu
     }
     return leader->is_finalized || may_finalize
                ? NULL
-               : "the cluster is not finalized; run `upgrade --finalize` first";
+               : "the cluster is not finalized; run `upgrade` first";
 }
 
 const char *roster_client_obstacle(const struct cluster *cluster,
