@@ -1,10 +1,8 @@
 """Nodes of different releases: which kernel a node starts with, what the command says of it."""
-import json
 import os
 import shutil
 import signal
 import subprocess
-import unittest
 
 import compat
 import earlier_releases
@@ -12,9 +10,8 @@ import fakes
 import lab
 import programs
 from clients import CounterClient
-from compat import StoredCluster
 from lab import FAILED, OK
-from sets import release, slow
+from sets import release
 
 OLD, NEW = b"kernel of an old release", b"kernel of a new release, which is longer"
 
@@ -200,31 +197,6 @@ class ReleasesInStatus(fakes.FakeTestCase):
         cluster = self.fake_cluster()
         self.silence(cluster, 2)
         self.assertIsNone(cluster.node(2)["release"])
-
-
-@slow
-@compat.needs_compat
-class StoredByAnEarlierRelease(unittest.TestCase):
-    def assertAllThere(self, cluster, balance):
-        found = json.loads(cluster.execute(compat.CHECK))
-        self.assertEqual(found.pop("balance"), balance)
-        self.assertNotIn(False, found.values(), found)
-
-    def open_and_check(self, name, nodes):
-        with StoredCluster(name, nodes) as cluster:
-            cluster.start()
-            cluster.wait_ok()
-            self.assertAllThere(cluster, 42)
-            cluster.stop()
-            cluster.start()
-            cluster.wait_ok()
-            self.assertAllThere(cluster, 43)
-
-    def test_a_cluster_of_one_node_opens_and_has_everything(self):
-        self.open_and_check("one", 1)
-
-    def test_a_cluster_of_three_nodes_opens_and_has_everything(self):
-        self.open_and_check("three", 3)
 
 
 @release

@@ -202,7 +202,7 @@ class UpgradeFromThePreviousRelease(Interrupted):
     def make_checkpoints(self):
         """Whatever this release adds to them is on each disk then."""
         epoch = self.cluster.status()["worlds"][0]["epoch"]
-        for node in self.cluster.nodes:
+        for node in 1, 2, 3:
             keep = f"keep-checkpoint {epoch}"
             lab.wait_until(lambda: "kept 1" in self.cluster.command("node", "manage", node, keep),
                            f"node {node} has a checkpoint of epoch {epoch}")
