@@ -28,8 +28,11 @@ static enum outcome check_needs(const struct cluster *cluster, const struct comm
                             "%s failed: the nodes of %s run on hosts, so there is no switch here",
                             command->name, cluster->shown);
     }
-    if (command->needs & NEEDS_LINUX) {
+    if (command->needs & (NEEDS_LINUX | NEEDS_CODE)) {
         TRY(defaults_require_linux(cluster, command->name));
+    }
+    if (command->needs & NEEDS_CODE) {
+        TRY(system_need_code(cluster, command->name));
     }
     if ((command->needs & NEEDS_PYTHON) && !defaults_of(cluster)->has_prompt) {
         TRY(system_need_python(cluster, command->name));

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
@@ -32,6 +33,9 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
 {
     struct heir *heir = context;
     int error = secrets_draw_history(&secrets->network);
+    if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
+        error = file_write(RESTORED_FILE, "", 0);
+    }
     if (error == 0 && heir->options->clone && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(heir->options->directory);
     }

@@ -20,6 +20,7 @@ enum command_need {
     NEEDS_SWITCH = 1 << 1, /* a local cluster */
     NEEDS_LINUX = 1 << 2,  /* not a MicroPython world */
     NEEDS_PYTHON = 1 << 3, /* which not every Linux world has */
+    NEEDS_CODE = 1 << 4,   /* a Linux layer of this release or the previous one */
 };
 
 struct command {

@@ -90,19 +90,6 @@ static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
                         cluster->shown, command_name(), cluster->shown);
 }
 
-static enum outcome check_world(const struct cluster *cluster)
-{
-    struct system_look look;
-    TRY(system_ask(cluster, "screen", &look));
-    if (look.screen == SCREEN_UNTOLD) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs an older release, without screens; run: %s "
-                            "upgrade %s",
-                            cluster->shown, command_name(), cluster->shown);
-    }
-    return OUTCOME_OK;
-}
-
 static enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *named = arguments_option(arguments, &user_option),
@@ -117,7 +104,7 @@ static enum outcome screen_command(struct cluster *cluster, const struct argumen
     if (is_vnc && opens) {
         return outcome_fail(OUTCOME_USAGE, "--open is for a browser, and does not go with --vnc");
     }
-    TRY(check_world(cluster));
+    TRY(system_need_code(cluster, "screen"));
     if (arguments_has(arguments, &install_option)) {
         TRY(screen_install(cluster, user));
     }

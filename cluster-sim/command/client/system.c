@@ -1,5 +1,6 @@
 #include "cluster-sim/command/client/system.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
+#include "include/release.h"
 
 enum {
     PIECE_BYTES = 65536,
@@ -125,6 +127,37 @@ enum outcome system_request(const struct cluster *cluster, const char *what, con
     }
     remote_close(&remote);
     return outcome;
+}
+
+enum outcome system_ask_age(const struct cluster *cluster, const char *what,
+                            struct system_look *look, enum system_age *age)
+{
+    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES];
+    TRY(system_ask(cluster, what, look));
+    *age = strverscmp(look->release, RELEASE_TEXT) >= 0            ? SYSTEM_CURRENT
+           : strverscmp(look->release, RELEASE_PREVIOUS_TEXT) >= 0 ? SYSTEM_PREVIOUS
+                                                                   : SYSTEM_OLDER;
+    /* The previous release does not report its number, but was the first to know this request.
+     * Code without administrators might take it for input to a prompt. */
+    static_assert(RELEASE_PREVIOUS_MAJOR == 0 && RELEASE_PREVIOUS_MINOR == 17, "delete the probe");
+    if (look->release[0] == 0 && look->admits_admins) {
+        TRY(system_request(cluster, what, "set open-ports\n", line, refusal));
+        *age = refusal[0] == 0 ? SYSTEM_PREVIOUS : SYSTEM_OLDER;
+    }
+    return OUTCOME_OK;
+}
+
+enum outcome system_need_code(const struct cluster *cluster, const char *what)
+{
+    struct system_look look;
+    enum system_age age;
+    TRY(system_ask_age(cluster, what, &look, &age));
+    return age != SYSTEM_OLDER
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              "%s failed: the world's code is older than release %s; to update it: "
+                              "%s upgrade %s; until then " SYSTEM_OLDER_WORKS,
+                              what, RELEASE_PREVIOUS_TEXT, command_name(), cluster->shown);
 }
 
 enum outcome system_reboot(const struct cluster *cluster, const char *what, bool at_once)

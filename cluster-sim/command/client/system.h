@@ -14,6 +14,20 @@ MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *wh
 MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
                                    struct system_look *look);
 
+/* The release of a world's Linux layer, compared with the command's. CURRENT includes later ones. */
+enum system_age { SYSTEM_CURRENT, SYSTEM_PREVIOUS, SYSTEM_OLDER };
+
+#define SYSTEM_OLDER_WORKS                                                                         \
+    "status, start, stop, shell, exec, put, get, backup, rewind, resize, upgrade and `world "      \
+    "reboot --cold` still work"
+
+/* system_ask, and the age of the code that has answered. FAILED: reported. */
+MUST_CHECK enum outcome system_ask_age(const struct cluster *cluster, const char *what,
+                                       struct system_look *look, enum system_age *age);
+
+/* FAILED, reported: the world is SYSTEM_OLDER, as after a refused update (resume/world_code.h). */
+MUST_CHECK enum outcome system_need_code(const struct cluster *cluster, const char *what);
+
 /* Begin a reboot, in a world whose system_look counts boots. `at_once`: programs are killed without
  * notice. FAILED: reported. */
 MUST_CHECK enum outcome system_reboot(const struct cluster *cluster, const char *what,

@@ -17,6 +17,7 @@
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
 #include "cluster-sim/command/state/defaults.h"
@@ -185,9 +186,10 @@ enum outcome place_start(struct cluster *cluster)
     static struct cluster_status status;
     status_collect(cluster, &status);
     if (strcmp(status.world_state, "running") == 0) {
-        return services_welcome(cluster);
+        return world_code_check(cluster, services_welcome(cluster));
     }
-    const enum outcome outcome = start_cluster(cluster, START_WHILE_PROGRESS);
+    const enum outcome outcome =
+        world_code_check(cluster, start_cluster(cluster, START_WHILE_PROGRESS));
     return allow_interrupts(outcome == OUTCOME_DEGRADED ? OUTCOME_OK : outcome);
 }
 

@@ -23,6 +23,7 @@
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -90,6 +91,7 @@ static int generate_keys(void *context, struct cluster *cluster, struct cluster_
         error = file_write("isolated", "", 0);
     } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(making->options.directory);
+        error = error != 0 ? error : file_write(RESTORED_FILE, "", 0);
     }
     error = error != 0 ? error : ssh_keys_draw(cluster, &secrets->ssh);
     return error == 0 && making->copy != NULL && making->source->ring.count > 1

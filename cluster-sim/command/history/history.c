@@ -1,5 +1,6 @@
 #include "cluster-sim/command/history/history.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
 
 static struct past past;
@@ -180,12 +182,39 @@ void history_begin(const struct cluster *cluster)
     }
 }
 
+static void note_upgrade_undo(const struct cluster *cluster, unsigned number)
+{
+    FILE *file = fopen(UPGRADE_POINTS_FILE, "ae");
+    const bool is_written = file != NULL && fprintf(file, "%u\n", number) > 0;
+    if (file == NULL || fclose(file) != 0 || !is_written) {
+        progress("warning: a rewind to it would update the world's code, as %s/" UPGRADE_POINTS_FILE
+                 " cannot be written: %s",
+                 cluster->shown, strerror(errno));
+    }
+}
+
+bool history_is_upgrade_undo(uint64_t number)
+{
+    FILE *file = fopen(UPGRADE_POINTS_FILE, "re");
+    unsigned noted = 0;
+    if (file == NULL) {
+        return false;
+    }
+    while (noted != number && fscanf(file, "%9u", &noted) == 1) {
+    }
+    (void)fclose(file);
+    return noted == number;
+}
+
 unsigned history_keep_undo(const struct cluster *cluster, const char *what)
 {
     unsigned number = 0;
     const enum status result = nodes_keep_undo(cluster, &call, &number);
     if (result == STATUS_OK) {
         progress("the world as it is now is kept as restore point %u", number);
+        if (strcmp(what, "upgrade") == 0) {
+            note_upgrade_undo(cluster, number);
+        }
         return number;
     }
     progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,

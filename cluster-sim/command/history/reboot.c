@@ -24,18 +24,6 @@ static const struct command_option cold_option = {
 
 #define WHAT "world reboot"
 
-static enum outcome require_reboots(const struct cluster *cluster, struct system_look *look)
-{
-    TRY(system_ask(cluster, WHAT, look));
-    if (look->boots == 0) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "the world of %s runs the code of a release that cannot reboot; first: "
-                            "%s upgrade %s",
-                            cluster->shown, command_name(), cluster->shown);
-    }
-    return OUTCOME_OK;
-}
-
 static enum outcome await_services(const struct cluster *cluster)
 {
     char *words[] = {(char *)SERVICES_INIT, (char *)"await"};
@@ -68,7 +56,8 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
     if (arguments_has(arguments, &cold_option)) {
         TRY(cold_reboot(cluster, at_once, &has_loss));
     } else {
-        TRY(require_reboots(cluster, &look));
+        TRY(system_need_code(cluster, WHAT));
+        TRY(system_ask(cluster, WHAT, &look));
         TRY(system_reboot(cluster, WHAT, at_once));
     }
     const unsigned before = look.boots;

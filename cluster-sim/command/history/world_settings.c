@@ -10,26 +10,15 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/nodes/status/status.h"
 
-/* Older code would take the request for input to a prompt, so the node is asked first. */
 enum outcome world_settings_require(const struct cluster *cluster, const char *what)
 {
-    static struct cluster_status status;
-    enum outcome outcome = status_await_world(cluster, &status, what, 0);
-    const char *isolation = status.nodes[status.host].health.isolation;
-    if (outcome != OUTCOME_OK || (isolation[0] != 0 && strcmp(isolation, "old-code") != 0)) {
-        return outcome;
-    }
-    return outcome_fail(OUTCOME_FAILED,
-                        "`%s` needs release 0.4.0 or later on the leader and in the world; to get "
-                        "it: %s upgrade %s",
-                        what, command_name(), cluster->shown);
+    return system_need_code(cluster, what);
 }
 
 enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
                                 const char *request)
 {
     char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES] = "";
-    TRY(world_settings_require(cluster, what));
     TRY(system_request(cluster, what, request, line, refusal));
     if (strchr(refusal, ';') != NULL) { /* it says what to do */
         return outcome_fail(OUTCOME_FAILED, "%s failed: %s", what, refusal);
@@ -91,7 +80,7 @@ enum outcome command_world_note_restored(const struct cluster *cluster, uint64_t
     char request[64];
     enum outcome outcome = status_await_world(cluster, &status, "object restore", 0);
     if (outcome != OUTCOME_OK || status.nodes[status.host].health.objects_lost_ms == 0) {
-        return outcome; /* older code reports no loss, and would refuse the request */
+        return outcome;
     }
     (void)snprintf(request, sizeof request, "set restored-%llu\n", (unsigned long long)number);
     return world_settings_ask(cluster, "object restore", request);
@@ -104,6 +93,7 @@ const struct command cmd_world_isolation = {
     .details = "Isolation is on by default. Without it system calls are a little faster, but every "
                "program can read and change all memory of the world. It takes effect at once.",
     .example = "world isolation demo off",
+    .needs = NEEDS_CODE,
     .with = command_world_isolation,
 };
 
@@ -115,5 +105,6 @@ const struct command cmd_world_acknowledge = {
                "Python has ended and the objects are not restored. This repairs nothing: it only "
                "lets `status` report `ok` again.",
     .example = "world acknowledge demo",
+    .needs = NEEDS_CODE,
     .with = command_world_acknowledge,
 };

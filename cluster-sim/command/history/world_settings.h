@@ -4,9 +4,9 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Waits for the world. FAILED: its code is too old for any request `set`. */
+/* As system_need_code. */
 MUST_CHECK enum outcome world_settings_require(const struct cluster *cluster, const char *what);
-/* The same, then sends such a `request`, with its newline. */
+/* Send a `request` that begins with `set`, with its newline. */
 MUST_CHECK enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
                                            const char *request);
 

@@ -2,6 +2,7 @@
 #include "cluster-sim/command/backup/recover.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/resume/world_code.h"
 
 static const struct command_option recover_force_option = {
     "--force", .help = "drop them even if one has data that the world lacks, as during an "
@@ -23,7 +24,7 @@ static enum outcome run_recover(struct cluster *cluster, const struct arguments 
     if (from != NULL) {
         TRY(cluster_parse_node(cluster, from, &options.from));
     }
-    return recover_cluster(cluster, options);
+    return world_code_check(cluster, recover_cluster(cluster, options));
 }
 
 const struct command cmd_recover = {

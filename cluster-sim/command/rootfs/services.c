@@ -50,8 +50,7 @@ static enum outcome forward_port(const struct cluster *cluster, unsigned long po
     return OUTCOME_OK;
 }
 
-/* The copy of a restore point runs no programs, and never boots (history/copy.h). */
-static bool is_paused_copy(void)
+bool services_is_paused_copy(void)
 {
     char path[NODE_PATH_BYTES];
     uint64_t history;
@@ -69,9 +68,9 @@ enum outcome services_welcome(const struct cluster *cluster)
         outcome = outcome == OUTCOME_OK ? rootfs_upload(cluster) : outcome;
         outcome = outcome == OUTCOME_OK ? system_ask(cluster, "start", &look) : outcome;
     }
-    system_look_warn(cluster, &look);
     outcome = outcome == OUTCOME_OK && look.has_services ? rename_clone(cluster) : outcome;
-    if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0 && !is_paused_copy()) {
+    if (outcome == OUTCOME_OK && strcmp(look.boot_state, "halted") == 0 &&
+        !services_is_paused_copy()) {
         progress("the system was halted, and boots again");
         TRY(system_reboot(cluster, "start", false));
         /* Until then, the reboot would end a new shell. */

@@ -14,4 +14,8 @@ MUST_CHECK enum outcome services_welcome(const struct cluster *cluster);
 MUST_CHECK enum outcome services_print_log(const struct cluster *cluster, const char *name,
                                            const char *tail, bool follows);
 
+/* Is the working directory the copy of a restore point, which runs no programs and never boots
+ * (history/copy.h)? */
+bool services_is_paused_copy(void);
+
 #endif

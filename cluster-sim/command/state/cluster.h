@@ -5,6 +5,7 @@
  *   DIR/lock               held by a command that starts or stops processes; it contains the path of DIR (origin.h)
  *   DIR/forwards           the forwards with a chosen local port, which outlive `stop`
  *   DIR/revoked-grants     what `rewind` revokes again (history/objects/relay.h)
+ *   DIR/restored upgrade-points        whether the previous release's code stays (resume/world_code.h)
  *   DIR/repositories       where its incremental backups went (backup/known_repositories.h)
  *   DIR/network            forwards and cuts, so that a new background process takes over those of a dead one
  *   DIR/switch.pid .log    the background process (background.h)
@@ -18,7 +19,7 @@
  *   DIR/nodeN/kernel.elf               the kernel that it runs, or ran last (kernel.h)
  *   DIR/system.tar .settings .rename   of a world of Linux programs: its first files, and what it is told with them (rootfs/)
  *   DIR/isolated                       exists: programs of the world reach nothing outside
- *   DIR/old-world renewal-*             further clusters, of a world that was or is being renewed (swap.h, inner_cluster.h)
+ *   DIR/old-world renewal-*             further clusters, of a world that was or is being replaced (swap.h, compat/migration.h)
  *   DIR/moment-copy .lock              another one, while something is read from a moment (history/copy.h)
  *   DIR/kernel.before .next            what the nodes ran before the last upgrade; what they get while one is under way (upgrade.h)
  *   DIR/nodeN/machine      what a bare-metal node runs on (machine_kind.h)

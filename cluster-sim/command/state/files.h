@@ -15,6 +15,8 @@
 /* Lists the persistent port forwards that `eidolon up` made for Compose services. */
 #define COMPOSE_LISTEN_FILE "compose.listen"
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
+#define RESTORED_FILE "restored"             /* exists: from `restore` until the first start */
+#define UPGRADE_POINTS_FILE "upgrade-points" /* the numbers of the undo points of `upgrade` */
 #define REVOKED_GRANTS_FILE "revoked-grants"
 #define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */

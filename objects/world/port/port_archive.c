@@ -12,6 +12,7 @@
  *   memory usage (objects/linux/memory/budget.h), then the lines of boot_report
  *   `y 0`, `y 1`   whether there is Python; `y 2`: yes, and the system has another version
  *   `a 1`          the prestarted interpreter is still initializing
+ *   `R RELEASE`    the release of this code
  *   `g 1`, `g 0`   whether a graphical session starts at boot; absent in code without screens
  *   `C COUNT`      the CPUs that new programs see; `W 1`: programs would gain from more cores
  *   `k NUMBER`     a cold reboot took the files of that restore point
@@ -20,6 +21,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/release.h"
 #include "include/system_settings.h"
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
@@ -40,6 +42,8 @@
 #include "objects/world/screen/installation.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/tar/tar_reader.h"
+
+#define RELEASE_LINE "R " RELEASE_TEXT "\n"
 
 struct request {
     struct tar_reader *reader; /* NULL: nothing is to come */
@@ -230,6 +234,7 @@ static void begin_system(struct connection *connection, struct words words)
         if (cpus_are_short())
             say_line(connection, "W %llu\n", 1);
         say_line(connection, "s 1\nV 1\nA 1\ng %llu\n", screen_starts_at_boot());
+        (void)connection_write_whole(connection, RELEASE_LINE, sizeof RELEASE_LINE - 1);
         say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
             say_line(connection, "k %llu\n", arrival_cold_point());

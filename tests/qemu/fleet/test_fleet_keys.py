@@ -247,10 +247,10 @@ class OlderCode(Logins, lab.TestCase):
         plant.command("admin", "recover")
         self.assertEnds(login, "revoked")
 
-        self.assertExit(plant.try_command("rewind", "old", "--yes"), OK, "only one administrator")
+        self.assertExit(plant.try_command("rewind", "old", "--yes"), OK, "updating it")
         self.assertDenied(lost)
         self.log_in(owner)
-        self.assertExit(plant.try_command(*add), FAILED, "only one administrator", "upgrade")
+        self.log_in(f"{self.place}/ann")
 
 
 @release

@@ -77,18 +77,15 @@ class UpgradeFixes(TestCase):
 
         # The restore point that `upgrade` kept has the old code.
         (kept,) = [one["number"] for one in cluster.moments() if one["kind"] == "upgrade"]
-        self.assertExit(cluster.try_command("rewind", kept, "--yes"), OK, STILL_BROKEN)
-        self.assertIn(REPLACE, cluster.command("upgrade"))
+        self.assertIn(REPLACE, cluster.command("rewind", kept, "--yes"))
+        self.assertNotEqual(self.shell(RANDOM), "00" * 16)
 
-    def test_start_warns_of_old_code_in_a_stored_world_until_it_is_upgraded(self):
+    def test_start_fixes_a_stored_world_and_warns_once(self):
         cluster = self.running = compat.released_cluster(self, "--nodes", 1)
         subprocess.run([cluster.old_command, "stop", cluster.directory], check=True)
-        started = cluster.try_command("start", "--timeout", START_S)
-        self.assertExit(started, OK, STILL_BROKEN, f"upgrade {cluster.directory}")
-        self.assertEqual(self.shell(RANDOM), "00" * 16)
-        self.assertIn(REPLACE, cluster.command("upgrade"))
+        self.assertIn(REPLACE, cluster.command("start", "--timeout", START_S))
         self.assertNotEqual(self.shell(RANDOM), "00" * 16)
-        self.assertNotIn("urandom", cluster.try_command("start").stderr)
+        self.assertNotIn(REPLACE, cluster.command("start"))
 
     def test_new_world_gets_no_warning(self):
         cluster = self.cluster(nodes=1)

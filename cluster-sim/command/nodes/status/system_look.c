@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "include/release.h"
 
 enum { ANSWER_BYTES = 8192, AGAIN_MS = 100 };
 
@@ -41,6 +42,8 @@ void system_look_take_line(struct system_look *look, const char *line)
                                         : PYTHON_RIVALLED;
     } else if (strncmp(line, "z ", 2) == 0) {
         look->random = line[2] == '0' ? RANDOM_GOOD : RANDOM_WAS_BROKEN;
+    } else if (strncmp(line, "R ", 2) == 0) {
+        text_copy(look->release, sizeof look->release, line + 2);
     } else if (strcmp(line, "s 1") == 0) {
         look->offers_tables = true;
     } else if (strcmp(line, "V 1") == 0) {
@@ -135,16 +138,13 @@ bool system_answers(unsigned port, unsigned within_ms)
 
 void system_look_warn(const struct cluster *cluster, const struct system_look *look)
 {
-    if (look->state != SYSTEM_UNKNOWN && cluster->generation != 0 && !look->admits_admins) {
-        progress("warning: the world runs the code of a release before 0.14, whose ssh admits only "
-                 "one administrator; to update it: %s upgrade %s",
-                 command_name(), cluster->shown);
-    }
-    if (look->state == SYSTEM_UNKNOWN || look->random != RANDOM_BROKEN) {
+    if (look->state == SYSTEM_UNKNOWN || strverscmp(look->release, RELEASE_TEXT) >= 0) {
         return;
     }
-    progress("warning: the world runs the code of a release before 0.3.0, in which /dev/urandom "
-             "returns no random bytes; to fix this and other security defects: %s upgrade %s",
+    progress("warning: the world runs the code of an earlier release, %s; to update it: %s upgrade "
+             "%s",
+             look->random == RANDOM_BROKEN ? "in which /dev/urandom returns no random bytes"
+                                           : "without the fixes of " RELEASE_TEXT,
              command_name(), cluster->shown);
 }
 

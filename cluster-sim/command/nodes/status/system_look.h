@@ -20,6 +20,7 @@ enum { SYSTEM_TABLES_MAX = 64, SYSTEM_TABLE_NAME_BYTES = 32 };
 
 struct system_look {
     enum system_state state; /* UNKNOWN: the world did not answer in time */
+    char release[SYSTEM_WORD_BYTES]; /* of its Linux layer; empty: it does not say */
     enum system_python python;
     enum system_random random;
     enum { SCREEN_UNTOLD, SCREEN_ON_REQUEST, SCREEN_AT_BOOT } screen; /* UNTOLD: older code */
@@ -64,7 +65,7 @@ bool system_answers(unsigned port, unsigned within_ms);
 /* Parse one line of the reply, without its newline. */
 void system_look_take_line(struct system_look *look, const char *line);
 
-/* Warn on standard error if the world runs code whose /dev/urandom is broken. */
+/* Warn on standard error if the world runs the code of an earlier release. */
 void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
 /* Print the use of memory. */

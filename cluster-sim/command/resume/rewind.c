@@ -13,6 +13,7 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/history/objects/relay.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
+#include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -109,10 +110,8 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         report_memory(cluster);
         report_cold_marker(cluster, point);
-        /* The world's code is the restore point's, too. It has to read its pages first. */
-        system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, &status.system);
-        system_look_warn(cluster, &status.system);
     }
+    TRY(world_code_check_rewound(cluster, point->number));
     return outcome;
 }
 
@@ -148,7 +147,8 @@ const struct command cmd_rewind = {
     .summary = "roll the whole world back to a restore point",
     .details =
         "Files and running programs return to that state, and connections end. The present is kept "
-        "as a restore point first. For a single file use `get --at`. " HELP_RESTORE_POINT,
+        "as a restore point first. Code of an earlier release gets a live update, except at "
+        "an upgrade's undo point. For a single file use `get --at`. " HELP_RESTORE_POINT,
     .options = {&yes_option},
     .example = "rewind demo 10m",
     .with = rewind_command,
