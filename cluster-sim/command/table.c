@@ -35,8 +35,7 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
     cmd_node_uninstall, cmd_fault_cut, cmd_fault_isolate, cmd_fault_heal, cmd_log, cmd_image,
     cmd_backup, cmd_restore, cmd_capture, cmd_backup_list, cmd_backup_verify, cmd_backup_prune,
     cmd_port, cmd_destroy, cmd_demo;
-extern const struct command cmd_stop, cmd_node_stop, cmd_node_start, cmd_node_kill, cmd_switch,
-    cmd_guard;
+extern const struct command cmd_stop, cmd_node_stop, cmd_node_start, cmd_node_kill, cmd_switch;
 extern const struct command cmd_node_add, cmd_node_remove, cmd_node_replace, cmd_node_set;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
 
@@ -68,7 +67,7 @@ const struct command *const commands[] = {
     &cmd_admin_recover,
     &cmd_backup_list, &cmd_backup_verify, &cmd_backup_prune, &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
-    &cmd_switch, &cmd_guard, NULL,
+    &cmd_switch, NULL,
 };
 /* clang-format on */
 

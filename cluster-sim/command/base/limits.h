@@ -94,7 +94,6 @@ enum {
     COMMAND_CONNECTION_RESET_MS = 10000,    /* a client has so long to take what came before the reset */
     COMMAND_CONNECTION_RESET_LOOK_MS = 20,  /* how often to see whether it has */
     COMMAND_REFUSAL_LOG_MS = 60000,         /* refused clients are told of no more often */
-    COMMAND_SOCKETS_REMEMBERED = 256,       /* whose holders were searched for in /proc; one more costs another search */
 
     /* The background process. */
     COMMAND_CLIENTS_MAX = 128,              /* control connections at once; more wait in line */

@@ -2,13 +2,9 @@
  * never a program of a world.
  *
  * A gateway connects to 127.0.0.1 on a world's behalf, with a socket of the owner's. So the user id
- * of a peer proves nothing by itself. Background processes of release 0.2.0 ("old") trust it anyway.
- *
- *   gateway  terminal  what keeps the world out
- *   new      new       the gateway marks its SYNs by their TTL; the terminal reads the saved SYN
- *   old      new       the terminal looks the socket up among those of old processes (holders.h)
- *   new      old       the gateway resets a SYN to a terminal that an old process listens for
- *   old      old       the guards of an upgraded cluster make both look-ups (guard.h)
+ * of a peer proves nothing by itself. So the gateway marks its SYNs by their TTL, and the terminal
+ * reads the saved SYN. Without one it looks the socket up among those of all background processes
+ * (holders.h); otherwise among those that are too old to mark theirs, as another cluster's may be.
  *
  * What cannot be known is refused. */
 #ifndef EIDOLON_COMMAND_ADMISSION_H
@@ -39,11 +35,8 @@ void admission_prepare(int listener);
 /* Judge a connection accepted there, once. `*user` is set for OTHER_USER. */
 enum admission admission_judge(int client, uid_t owner, uid_t *user);
 
-/* For a guard: judge the client of a terminal of the cluster in the working directory, whose user id
- * the background process has accepted, by the client's port. */
-enum admission admission_judge_port(uint16_t client_port);
-
-/* May this Ethernet frame of a node reach the gateway? */
+/* May this Ethernet frame of a node reach the gateway? Not if Linux could turn its IPv6 destination
+ * into an IPv4 or loopback address. */
 bool admission_lets_out(const uint8_t *frame, size_t bytes);
 
 #endif

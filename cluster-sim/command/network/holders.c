@@ -65,7 +65,7 @@ static enum status check_descriptors(pid_t pid, uint32_t inode)
     return status;
 }
 
-enum status holders_find(const struct socket_facts *socket, enum holders_kind kind, pid_t *holder)
+enum status holders_find(const struct socket_facts *socket, enum holders_kind kind)
 {
     DIR *processes = opendir("/proc");
     if (processes == NULL) {
@@ -84,16 +84,8 @@ enum status holders_find(const struct socket_facts *socket, enum holders_kind ki
         if (status == STATUS_OK) {
             status = check_descriptors((pid_t)pid, socket->inode);
         }
-        if (status == STATUS_OK) {
-            *holder = (pid_t)pid;
-        }
         result = status == STATUS_NOT_FOUND ? result : status;
     }
     (void)closedir(processes);
     return result;
-}
-
-bool holders_is_old(pid_t pid)
-{
-    return check_arguments(pid, HOLDERS_OLD) == STATUS_OK;
 }

@@ -14,10 +14,6 @@ enum holders_kind { HOLDERS_OLD, HOLDERS_ALL };
 
 /* NOT_FOUND: none of that kind holds it. UNSUPPORTED: the socket's user has one whose file
  * descriptors this user may not see. IO_ERROR: /proc cannot be read. */
-MUST_CHECK enum status holders_find(const struct socket_facts *socket, enum holders_kind kind,
-                                    pid_t *holder);
-
-/* Is the process an old background process? False also if that cannot be known. */
-bool holders_is_old(pid_t pid);
+MUST_CHECK enum status holders_find(const struct socket_facts *socket, enum holders_kind kind);
 
 #endif

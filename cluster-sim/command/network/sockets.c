@@ -18,7 +18,7 @@
 static pthread_once_t probed = PTHREAD_ONCE_INIT;
 static bool has_diag;
 
-struct sockaddr_in sockets_loopback(uint16_t port)
+static struct sockaddr_in sockets_loopback(uint16_t port)
 {
     return (struct sockaddr_in){
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -172,10 +172,4 @@ enum status sockets_find(const struct sockaddr_in *own, const struct sockaddr_in
 {
     (void)pthread_once(&probed, probe_diag);
     return has_diag ? ask_diag(own, other, facts) : ask_proc(own, other, facts);
-}
-
-enum status sockets_find_listener(uint16_t port, struct socket_facts *facts)
-{
-    const struct sockaddr_in own = sockets_loopback(port), nobody = {.sin_family = AF_INET};
-    return sockets_find(&own, &nobody, facts);
 }

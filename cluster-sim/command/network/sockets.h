@@ -16,15 +16,9 @@ struct socket_facts {
     uint32_t inode; /* as /proc/PID/fd shows it */
 };
 
-/* `port` of 127.0.0.1. */
-struct sockaddr_in sockets_loopback(uint16_t port);
-
 /* The socket at `own` that is connected to `other`; an IPv6 socket with mapped addresses counts.
  * NOT_FOUND: there is none, or no process holds it. IO_ERROR: it cannot be known. */
 MUST_CHECK enum status sockets_find(const struct sockaddr_in *own, const struct sockaddr_in *other,
                                     struct socket_facts *facts);
-
-/* The socket that listens on `port` of 127.0.0.1 and on no other address. Errors as above. */
-MUST_CHECK enum status sockets_find_listener(uint16_t port, struct socket_facts *facts);
 
 #endif

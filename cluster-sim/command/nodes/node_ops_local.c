@@ -16,7 +16,6 @@
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
-#include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
@@ -55,7 +54,7 @@ static void complete_keys(const struct cluster *cluster)
     }
 }
 
-/* Start the node unless it runs, and its guard likewise if it has one. */
+/* Start the node unless it runs. */
 static enum outcome launch(const struct cluster *cluster, unsigned node, bool *for_all)
 {
     if (swap_is_pending()) { /* its command was killed while this one waited for the lock */
@@ -67,8 +66,7 @@ static enum outcome launch(const struct cluster *cluster, unsigned node, bool *f
     if (!qemu_running(node, NULL)) {
         unlink(node_path(path, node, CHANGED_FILE));
     }
-    TRY(qemu_start(cluster, node, for_all));
-    return guard_is_wired(node) ? guard_start(cluster, node) : OUTCOME_OK;
+    return qemu_start(cluster, node, for_all);
 }
 
 /* Start every node that is down. One that cannot start does not keep the others from it, as long

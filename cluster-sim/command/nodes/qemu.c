@@ -14,7 +14,6 @@
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/disks/overlay.h"
 #include "cluster-sim/command/nodes/confinement.h"
-#include "cluster-sim/command/nodes/guard.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
@@ -280,7 +279,6 @@ static void forget_last_life(unsigned node)
 {
     static const char *const stale[] = {"net.sock", "mgmt.sock", "note", "qemu.pid"};
     char path[NODE_PATH_BYTES];
-    guard_end(node);
     for (unsigned at = 0; at < sizeof stale / sizeof stale[0]; at++) {
         unlink(node_path(path, node, stale[at]));
     }
@@ -317,7 +315,7 @@ enum outcome qemu_start(const struct cluster *cluster, unsigned node, bool *for_
         return outcome;
     }
     char card[NODE_PATH_BYTES], network[128];
-    node_path(card, node, guard_is_needed(NULL) ? GUARD_CARD_FILE : "net.sock");
+    node_path(card, node, "net.sock");
     snprintf(network, sizeof network, "stream,id=network,server=on,addr.type=unix,addr.path=%s", card);
     bool kvm = choose_kvm(cluster, node, qemu, kernel);
     const bool is_crowded = cores_of_all_nodes(cluster) > cores_of_this_machine();
@@ -382,7 +380,6 @@ enum outcome qemu_end(const struct cluster *cluster, unsigned node, int signal_n
             outcome = outcome_fail(OUTCOME_FAILED, "QEMU of node %u does not end, not even by SIGKILL; look for what holds it", at);
             continue;
         }
-        guard_end(at);
         unlink(node_path(path, at, "net.sock"));
         unlink(node_path(path, at, "mgmt.sock"));
         if (was_running[at] && note != NULL && file_write(node_path(path, at, "note"), note, strlen(note)) != 0) {

@@ -27,7 +27,6 @@
  *   DIR/nodeN/events .1                  what happened to it, for longer than its log is kept (event_file.h)
  *   DIR/nodeN/backup                     as old as the last backup that its machine heard of
  *   DIR/nodeN/net.sock mgmt.sock         its network card and its management port
- *   DIR/nodeN/card.sock guard.pid        beside a background process of release 0.2.0: the card, behind its guard (guard.h)
  *
  * Every process of ours works inside DIR and names these files relative to it: Unix socket paths are limited to 108 bytes. */
 #ifndef EIDOLON_COMMAND_CLUSTER_H

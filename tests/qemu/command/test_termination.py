@@ -45,7 +45,7 @@ CURES = {"recover": "--yes", "fault heal": "", "node stop": "1", "node kill": "1
 WITHOUT_CLUSTER = {"list", "host drain", "host resume",
                    "backup --list", "backup --verify", "backup --prune",
                    "create", "restore", "demo", "--version", "node install", "node run",
-                   "node uninstall", "switch", "guard", "check"}
+                   "node uninstall", "switch", "check"}
 WAITS = "#!/bin/sh\necho ready; exec sleep 1000000\n"
 
 

@@ -2,7 +2,6 @@
 import ctypes
 import itertools
 import os
-import signal
 import socket
 import struct
 import subprocess
@@ -14,7 +13,7 @@ import wire
 from lab import OK, wait_until
 from privileges import needs_root
 from sets import release, slow
-from test_lab import alive, kill_switch, switch_pid
+from test_lab import kill_switch, switch_pid
 from test_port_forward import GATEWAY_MAC, NOBODY, REFUSED, WORLD, answer_to
 from wire import Tap
 
@@ -96,7 +95,6 @@ class Gateway(GatewayCase):
             control.connect(os.path.join(cluster.directory, "control.sock"))
             control.sendall(b"info\n")
             self.assertIn(f"\nrelease {release}\n".encode(), control.recv(4096))
-        self.assertFalse(os.path.exists(self.path(cluster, 1, "guard.pid")))
 
     @slow
     @needs_root
@@ -137,89 +135,23 @@ class OldBackground(GatewayCase):
 
     def old_cluster(self):
         cluster = self.fake_cluster(nodes=1, start=False)
-        command = compat.released_command(self.folder())
+        command = self.old_command = compat.released_command(self.folder())
         self.assertExit(subprocess.run([command, "start", cluster.directory], capture_output=True,
                                        text=True, env={**os.environ, **fakes.ENVIRONMENT}), OK)
         return cluster
 
-    def guard_pid(self, cluster):
-        with open(self.path(cluster, 1, "guard.pid")) as file:
-            return int(file.read().split()[0])
-
-    def test_a_new_cluster_and_an_old_one_keep_out_of_each_other(self):
+    def test_the_world_of_an_old_cluster_is_refused_at_a_new_terminal(self):
         old, new = self.old_cluster(), self.fake_cluster(nodes=1)
+        old.program = self.old_command
+        self.addCleanup(delattr, old, "program")  # its file goes before the cluster
         self.assertEqual(self.first_words(old, terminal_of(old)), PROMPT, "the fault itself")
         self.assertEqual(self.first_words(old, terminal_of(new)), NO_WORLDS)
-        for address in "10.77.0.2", "127.0.0.1", "0.0.0.0":
-            self.assertEqual(self.first_words(new, terminal_of(old), address), RESET)
-        self.assert_other_ports_are_open(new, old)
         self.assert_owner_enters(new)
 
-    def test_upgrade_guards_a_cluster_in_both_directions(self):
-        upgraded, old = self.old_cluster(), self.old_cluster()
-        background, terminal = switch_pid(upgraded), terminal_of(upgraded)
-        self.assertExit(upgraded.try_command("upgrade"), OK, "background process", "eidolon stop")
-        self.assertEqual((switch_pid(upgraded), terminal_of(upgraded)), (background, terminal))
-        for source, target in (upgraded, upgraded), (upgraded, old), (old, upgraded):
-            self.assertEqual(self.first_words(source, terminal_of(target)), RESET)
-        self.assert_owner_enters(upgraded)
-        self.assert_other_ports_are_open(upgraded, old)
-        self.assertIn("nothing to do", upgraded.command("upgrade"))
-
-    def test_a_guard_is_started_again_and_ends_with_its_node(self):
+    def test_upgrade_replaces_it(self):
         cluster = self.old_cluster()
+        background = switch_pid(cluster)
         cluster.command("upgrade")
-        guard = self.guard_pid(cluster)
-        os.kill(guard, signal.SIGKILL)
-        wait_until(lambda: not alive(guard), "the guard is gone")
-        cluster.start()
-        self.assertEqual(self.first_words(cluster, terminal_of(cluster)), RESET)
-        kill_switch(cluster)
-        cluster.start()
+        self.assertNotEqual(switch_pid(cluster), background)
         self.assertEqual(self.first_words(cluster, terminal_of(cluster)), NO_WORLDS)
-        guard = self.guard_pid(cluster)
-        cluster.stop()
-        self.assertFalse(alive(guard))
-        cluster.start()
-        self.assertFalse({"guard.pid", "card.sock"} & set(os.listdir(self.path(cluster, 1, ""))))
-
-
-# Prints what a user without privileges gets at the port of the host that the argument names.
-TRY = """
-import os, socket, sys
-os.setuid(65534)
-for address in "10.77.0.2", "::ffff:10.77.0.2":
-    try:
-        with socket.create_connection((address, int(sys.argv[1]))) as terminal:
-            terminal.sendall(b"exec main 5\\n6 * 7")
-            print(terminal.makefile().read().split())
-    except ConnectionError as error:
-        print(type(error).__name__)
-"""
-
-
-@release
-@compat.needs_compat
-class Upgrade(lab.TestCase):
-    def test_a_running_cluster_of_81bb865_loses_the_fault_and_keeps_its_connections(self):
-        cluster = compat.released_cluster(self, "--nodes", 1)
-        terminal = terminal_of(cluster)
-
-        def attempts():
-            return cluster.command("shell", "--", "python3", "-c", TRY, terminal).splitlines()
-        self.assertEqual(["'42'" in line for line in attempts()], [True, True], "the fault itself")
-        session = self.connect(f"127.0.0.1:{terminal}")
-        session.send("session kept\n")
-        with socket.create_server(("127.0.0.1", 0)) as server:
-            server.settimeout(lab.DEADLINE_S)
-            session.send("import socket; out = socket.create_connection("
-                         f"('10.77.0.2', {server.getsockname()[1]}))\n")
-            outward = server.accept()[0]
-        self.addCleanup(outward.close)
-
-        self.assertExit(cluster.try_command("upgrade"), OK, "background process")
-        self.assertEqual(terminal_of(cluster), terminal)
-        self.assertEqual(attempts(), ["ConnectionRefusedError"] * 2)
-        outward.sendall(b"still")
-        session.send("out.recv(5) + b' open'\n")
-        session.wait_for("still open")
+        self.assert_owner_enters(cluster)
