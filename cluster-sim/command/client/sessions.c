@@ -105,9 +105,9 @@ static enum outcome ask_with(struct exec_request request, const char *verb, cons
     }
     if (request.unknown) {
         return outcome_fail(OUTCOME_FAILED,
-                            "session %s failed: this world has an early MicroPython, which does "
-                            "not report its sessions; `%s exec %s 'import eidolon; "
-                            "eidolon.threads()'` lists what runs in it; " MICROPYTHON_ADVICE,
+                            "session %s failed: this world has the MicroPython of an older "
+                            "release, which does not report its sessions; `%s exec %s 'import "
+                            "eidolon; eidolon.threads()'` lists what runs; " MICROPYTHON_ADVICE,
                             verb, command_name(), cluster->shown);
     }
     if (outcome == OUTCOME_FAILED && bytes > 0) {

@@ -71,8 +71,8 @@ static enum outcome check_world_answers(const struct ssh_endpoint *ssh_endpoint)
     }
     if (got <= 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            "this world has no ssh: it has an early MicroPython; connect with: %s "
-                            "attach %s; " MICROPYTHON_ADVICE,
+                            "this world has no ssh: it has the MicroPython of an older release; "
+                            "connect with: %s attach %s; " MICROPYTHON_ADVICE,
                             command_name(), cluster->shown);
     }
     return OUTCOME_OK;
