@@ -39,10 +39,10 @@ static enum outcome ask_key(const struct cluster *cluster, char key[DESKTOP_KEY_
         outcome = outcome_fail(OUTCOME_FAILED, "the world of %s gives no link: %.*s",
                                cluster->shown, (int)strcspn(reason, "\n"), reason);
     } else if (answer != NULL) {
-        outcome = outcome_fail(
-            OUTCOME_FAILED,
-            "the world of %s has no desktop: it has MicroPython; " MICROPYTHON_ADVICE,
-            cluster->shown);
+        outcome =
+            outcome_fail(OUTCOME_FAILED,
+                         "the world of %s has no desktop: it has MicroPython; " MICROPYTHON_ADVICE,
+                         cluster->shown);
     }
     free(answer);
     return outcome;

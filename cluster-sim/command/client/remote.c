@@ -12,7 +12,6 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/defaults.h"
@@ -208,10 +207,8 @@ static enum outcome fail_refused(struct remote *remote, const char *head)
         return fail_garbled(remote);
     }
     TRY(remote_read(remote, sentence, (size_t)bytes));
-    return strstr(sentence, "has no Python prompt") != NULL
-               ? shell_fail_older(remote->cluster, remote->what)
-               : outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", remote->what,
-                              sentence);
+    return outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", remote->what,
+                        sentence);
 }
 
 enum outcome remote_open(struct remote *remote, const struct cluster *cluster, const char *what)
@@ -231,8 +228,8 @@ enum outcome remote_open(struct remote *remote, const struct cluster *cluster, c
         outcome =
             refused ? outcome_fail(OUTCOME_FAILED, "%s failed: the world reported: %s", what, line)
                     : outcome_fail(OUTCOME_FAILED,
-                                   "%s failed: this world has an early MicroPython, which takes no "
-                                   "files; `%s exec` works with it; " MICROPYTHON_ADVICE,
+                                   "%s failed: this world has the MicroPython of an older release, "
+                                   "which takes no files; `%s exec` works; " MICROPYTHON_ADVICE,
                                    what, command_name());
     }
     if (outcome != OUTCOME_OK) {

@@ -18,7 +18,6 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/names.h"
-#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/input_limit.h"
@@ -49,7 +48,6 @@ enum {
 /* What comes of it, also when a child of this process runs it. */
 struct round {
     char session[COMMAND_SESSION_NAME_BYTES_MAX + 1]; /* that it got; empty: none yet */
-    bool beside;                                      /* it runs beside that one */
 };
 
 struct program {
@@ -187,55 +185,6 @@ static char *write_source(const struct program *program)
     return text;
 }
 
-/* --- Worlds of 0.2.0, which give no program a session of its own: it runs beside one --- */
-
-/* Call `function` of the world's module `_run` with the session's name. */
-static enum outcome ask(const struct program *program, const char *function, const char *session,
-                        char **answer)
-{
-    char source[160];
-    size_t bytes = 0;
-    (void)snprintf(source, sizeof source, "__import__('_run').%s('%s')", function, session);
-    struct exec_request request = {.cluster = program->cluster,
-                                   .what = "run",
-                                   .target = "main",
-                                   .source = source,
-                                   .bytes = strlen(source)};
-    enum outcome outcome = exec_ask(&request, answer, &bytes);
-    if (outcome != OUTCOME_OK) {
-        plain_print(stderr, "", *answer, bytes);
-    }
-    return outcome;
-}
-
-static enum outcome report(const struct program *program, const char *function)
-{
-    char *answer = NULL;
-    enum outcome outcome = ask(program, function, program->round->session, &answer);
-    free(answer);
-    return outcome;
-}
-
-static enum outcome execute_beside(const struct program *program, struct exec_request *request)
-{
-    char *answer = NULL;
-    struct round *round = program->round;
-    enum outcome outcome = ask(program, "begin", program->session, &answer);
-    if (outcome == OUTCOME_OK) {
-        answer[strcspn(answer, "\r\n")] = 0;
-        text_copy(round->session, sizeof round->session, answer);
-    }
-    free(answer);
-    if (outcome != OUTCOME_OK) {
-        return outcome;
-    }
-    request->target = round->session;
-    request->greeting = NULL;
-    outcome = exec_send(request);
-    enum outcome end = outcome <= OUTCOME_FAILED ? report(program, "end") : OUTCOME_OK;
-    return outcome == OUTCOME_OK ? end : outcome;
-}
-
 /* --- Running it --- */
 
 /* In a session of its own, which ends with it. */
@@ -269,8 +218,9 @@ static enum outcome execute(const struct program *program)
                                    .session = program->round->session};
     enum outcome outcome = exec_send_with_input(&request, feeding);
     if (request.unknown) {
-        program->round->beside = true;
-        outcome = execute_beside(program, &request);
+        outcome = outcome_fail(OUTCOME_FAILED,
+                               "run failed: this world has an early MicroPython; use `put` and "
+                               "`exec`; " MICROPYTHON_ADVICE);
     }
     free(source);
     return as_command(program) && request.status != 0 ? (enum outcome)request.status : outcome;
@@ -362,13 +312,10 @@ static enum outcome end_round(const struct program *program, pid_t child)
         (void)child_runs(child, NAME_WAIT_MS);
     }
     child_kill(child);
-    enum outcome outcome = OUTCOME_OK;
-    if (round->beside) {
-        outcome = report(program, "stop");
-    } else if (round->session[0] != 0) {
-        outcome = sessions_end_if_there(program->cluster, round->session);
-    }
-    *round = (struct round){.beside = false};
+    const enum outcome outcome = round->session[0] != 0
+                                     ? sessions_end_if_there(program->cluster, round->session)
+                                     : OUTCOME_OK;
+    round->session[0] = 0;
     return outcome;
 }
 

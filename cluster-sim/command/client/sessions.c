@@ -12,7 +12,6 @@
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
-#include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
@@ -100,9 +99,6 @@ static enum outcome ask_with(struct exec_request request, const char *verb, cons
     enum outcome outcome = exec_ask(&request, &answer->all, &bytes);
     answer->at = answer->all;
     answer->end = answer->all + bytes;
-    if (request.unknown && cluster->world_program == BOOT_WORLD_LINUX) {
-        return shell_fail_older(cluster, request.what);
-    }
     if (request.unknown) {
         return outcome_fail(OUTCOME_FAILED,
                             "session %s failed: this world has the MicroPython of an older "

@@ -122,7 +122,7 @@ static char *write_request(const struct shell_program *program, const char *term
     if (program->directory != NULL) {
         fprintf(texts, "d%s%c", program->directory, 0);
     }
-    if (program->logs_in) { /* an older world does not know it, and runs the words */
+    if (program->logs_in) {
         fprintf(texts, "l%c", 0);
     }
     if (program->stays) {
@@ -485,16 +485,6 @@ static int run_in_session(const struct shell_program *program, const char *sessi
 }
 
 /* --- The command ------------------------------------------------------------------------------ */
-
-enum outcome shell_fail_older(const struct cluster *cluster, const char *what)
-{
-    return outcome_fail(
-        OUTCOME_FAILED,
-        "%s failed: this cluster's world was made by an older release and keeps its "
-        "own code, which has no sessions, no logins by ssh, and no put or get; this "
-        "works with it: %s shell %s -- PROGRAM",
-        what, command_name(), cluster->shown);
-}
 
 enum outcome shell_command(struct cluster *cluster, const struct arguments *arguments)
 {

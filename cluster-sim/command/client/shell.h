@@ -31,9 +31,6 @@ int shell_run(const struct shell_program *program);
 /* The last SIGINT, SIGTERM or SIGHUP that was passed to a program; 0: none. */
 int shell_interruption(void);
 
-/* Say that a world of Linux programs is too old for `what`. Returns FAILED. */
-enum outcome shell_fail_older(const struct cluster *cluster, const char *what);
-
 /* `eidolon shell DIR [--session NAME] [-- PROGRAM [ARGUMENT...]]` */
 enum outcome shell_command(struct cluster *cluster, const struct arguments *arguments);
 

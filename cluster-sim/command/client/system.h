@@ -17,8 +17,8 @@ MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *wh
 /* The release of a world's Linux layer, compared with the command's. CURRENT includes later ones. */
 enum system_age { SYSTEM_CURRENT, SYSTEM_PREVIOUS, SYSTEM_OLDER };
 
-#define SYSTEM_OLDER_WORKS                                                                         \
-    "status, start, stop, shell, exec, put, get, backup, rewind, resize, upgrade and `world "      \
+#define SYSTEM_OLDER_WORKS                                                                    \
+    "status, start, stop, shell, exec, put, get, backup, rewind, resize, upgrade and `world " \
     "reboot --cold` still work"
 
 /* system_ask, and the age of the code that has answered. FAILED: reported. */

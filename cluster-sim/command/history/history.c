@@ -61,10 +61,6 @@ static void print_notes(const struct cluster *cluster)
                timestamp_text(past.short_ms / 1000, when), command_name(), cluster->shown,
                command_name(), cluster->shown, sizes_next_disk_mib(cluster));
     }
-    if (past.older != 0) {
-        printf("node %u runs a release that keeps no restore points; upgrade it: %s upgrade %s\n",
-               past.older, command_name(), cluster->shown);
-    }
 }
 
 static void print_table(const struct cluster *cluster)
@@ -107,7 +103,7 @@ static void print_json(void)
     json_put(history, "bytes", json_unsigned(past.bytes, has_sizes()));
     json_put(history, "bytes_max", json_unsigned(past.bytes_max, past.is_measured));
     json_put(history, "short_of_room", json_time(past.short_ms, past.short_ms != 0));
-    json_put(history, "older_node", json_unsigned(past.older, past.older != 0));
+    json_put(history, "older_node", json_null());
     json_print_document(history);
 }
 

@@ -177,7 +177,8 @@ static enum outcome run_get(struct cluster *cluster, const struct arguments *arg
     for (;;) {
         enum outcome outcome = copy_open(&copy, cluster, &point);
         if (outcome == OUTCOME_OK) {
-            outcome = into_world ? carry_from_copy(&transfer) : transfer_get(&copy.cluster, arguments, 0);
+            outcome =
+                into_world ? carry_from_copy(&transfer) : transfer_get(&copy.cluster, arguments, 0);
         }
         const bool is_damaged = outcome != OUTCOME_OK && copy_met_damage(&copy, cluster);
         copy_close(&copy);

@@ -114,17 +114,6 @@ enum outcome nodes_fail(const struct cluster *cluster, const char *what, enum st
                             what, call->sentence, command_name(), cluster->shown, command_name(),
                             cluster->shown);
     }
-    static struct cluster_status now;
-    static struct past past;
-    if (status == STATUS_UNSUPPORTED) {
-        status_collect(cluster, &now);
-        if (nodes_look(cluster, &now, &past) == STATUS_OK && past.older != 0) {
-            return outcome_fail(OUTCOME_FAILED,
-                                "%s failed: node %u runs a release that keeps no restore points; "
-                                "upgrade it first: %s upgrade %s",
-                                what, past.older, command_name(), cluster->shown);
-        }
-    }
     const char *reason = strstr(call->sentence, "reason ");
     reason = reason == NULL ? call->sentence : reason + strlen("reason ");
     if (status == STATUS_NO_SPACE) {

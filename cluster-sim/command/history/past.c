@@ -63,7 +63,7 @@ static bool parse_restore_point(const char *line, struct restore_point *point)
 bool past_parse(struct past *past, const char *answer)
 {
     static const char head[] = "moments ";
-    uint64_t count, format, older, counting, every, keep, damaged_rows = 0;
+    uint64_t count, counting, every, keep, damaged_rows = 0;
     *past = (struct past){.is_measured = true};
     if (strncmp(answer, head, sizeof head - 1) != 0) {
         return false;
@@ -71,26 +71,21 @@ bool past_parse(struct past *past, const char *answer)
     const char *pairs = answer + sizeof head - 1;
     if (!find_number(pairs, "count", &count) || !find_number(pairs, "takes", &past->bytes) ||
         !find_number(pairs, "room", &past->bytes_max) ||
-        !find_number(pairs, "short_ms", &past->short_ms) ||
-        !find_number(pairs, "format", &format) || !find_number(pairs, "older", &older) ||
-        older > COMMAND_NODES_MAX) {
+        !find_number(pairs, "short_ms", &past->short_ms)) {
         return false;
     }
     past->is_counting = find_number(pairs, "counting", &counting) && counting != 0;
-    past->is_new_format = format > 2;
-    past->stores_retention = format > 3;
     past->retention = RETENTION_DEFAULT;
     if (find_number(pairs, "every_min", &every) && find_number(pairs, "keep_min", &keep)) {
         past->retention = (struct retention){(uint32_t)every, (uint32_t)keep};
     }
-    past->older = (unsigned)older;
     for (const char *line = answer; (line = strstr(line, "\nmoment ")) != NULL;) {
         if (past->count == MOMENTS_MAX ||
             !parse_restore_point(++line, &past->points[past->count++])) {
             return false;
         }
     }
-    (void)find_number(pairs, "damaged_rows", &damaged_rows); /* older releases have none */
+    (void)find_number(pairs, "damaged_rows", &damaged_rows);
     for (unsigned row = 0; row < past->count; row++) {
         past->points[row].is_damaged = (damaged_rows >> row & 1) != 0;
     }
@@ -99,11 +94,8 @@ bool past_parse(struct past *past, const char *answer)
 
 void past_take_list(struct past *past, const struct moment_list *list)
 {
-    *past = (struct past){.is_new_format = !moment_list_is_blank(list),
-                          .stores_retention = retention_is_set(list),
-                          .retention = retention_of(list),
-                          .short_ms = list->short_ms,
-                          .count = list->count};
+    *past = (struct past){
+        .retention = retention_of(list), .short_ms = list->short_ms, .count = list->count};
     for (unsigned at = 0; at < past->count; at++) {
         const struct moment *from = &list->moments[at];
         past->points[at] = (struct restore_point){

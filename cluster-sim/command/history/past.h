@@ -25,9 +25,6 @@ struct restore_point {
 struct past {
     bool is_measured;          /* false: stopped cluster; `bytes` and `disks` are unknown */
     bool is_counting;          /* bytes are not known yet */
-    bool is_new_format;        /* older releases cannot use the disk */
-    bool stores_retention;     /* nor can those before 0.14 */
-    unsigned older;            /* a node whose release has no restore points; 0: none */
     uint64_t bytes, bytes_max; /* disk space that all use, and its limit */
     uint64_t short_ms;         /* when one was last dropped for lack of space; 0: never */
     struct retention retention;

@@ -1,7 +1,7 @@
 /* `eidolon start`. */
+#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/state/offline.h"

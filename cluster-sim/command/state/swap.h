@@ -9,8 +9,8 @@
 #include "cluster-sim/command/compat/migration.h"
 #include "cluster-sim/command/state/cluster.h"
 
-#define MIGRATION_NEW "renewal-new"   /* a migrated world, until it is complete */
-#define MIGRATION_NEXT "renewal-next" /* single files that replace those of DIR */
+#define MIGRATION_NEW "renewal-new"        /* a migrated world, until it is complete */
+#define MIGRATION_NEXT "renewal-next"      /* single files that replace those of DIR */
 #define MIGRATION_LOCAL "before-migration" /* the local cluster that `migrate` has replaced */
 #define MIGRATION_SWITCH "renewal.switch"
 

@@ -4,7 +4,7 @@ import os
 import signal
 import subprocess
 
-from compat import StoredCluster, needs_compat
+from compat import RELEASE_0_2, StoredCluster, needs_compat
 from lab import EIDOLON, FAILED, OK, ROOT, USAGE, Connection, TestCase, eidolon
 from processes import read_line
 from scenario import Scenario
@@ -219,3 +219,10 @@ class OlderWorld(TestCase):
             for arguments in (["put", program], ["get", "lab"], ["run", program]):
                 self.assertExit(cluster.try_command(*arguments), FAILED, "older release", "exec")
             self.assertEqual(cluster.evaluate("__import__('eidolon').sessions()"), ["main"])
+
+    @needs_compat
+    def test_a_later_micropython_world_runs_a_program(self):
+        program = os.path.join(ROOT, "tests", "programs", "scheduler", "main.py")
+        with StoredCluster("one", 1, RELEASE_0_2) as cluster:
+            cluster.start()
+            self.assertIn("tick 5", cluster.command("run", program))

@@ -50,8 +50,6 @@ static void test_past_answer_is_read_also_with_what_a_later_release_adds(void **
 {
     (void)state;
     assert_int_equal(past.count, 4);
-    assert_int_equal(past.older, 2);
-    assert_true(past.is_new_format);
     assert_string_equal(past.points[0].name, "takes");
     assert_int_equal(past.points[0].bytes, 4096);
     assert_int_equal(past.points[0].disks, 3);

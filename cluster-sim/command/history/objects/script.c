@@ -174,7 +174,7 @@ enum outcome script_with_copy(struct script *script, enum outcome (*work)(void *
     }
     if (script->point.number == 0) {
         return script_fail(script, "it needs a temporary restore point, and the cluster takes "
-                                   "none; see `history`, and `upgrade` nodes of an older release");
+                                   "none; see `history`");
     }
     script->copy.extra_mib = COPY_EXTRA_MIB;
     const enum outcome outcome = try_each_disk(script, work, context);

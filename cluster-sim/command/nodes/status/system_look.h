@@ -19,7 +19,7 @@ enum { SYSTEM_FAILED_MAX = 16, SYSTEM_UNIT_BYTES = 128, SYSTEM_WORD_BYTES = 16 }
 enum { SYSTEM_TABLES_MAX = 64, SYSTEM_TABLE_NAME_BYTES = 32 };
 
 struct system_look {
-    enum system_state state; /* UNKNOWN: the world did not answer in time */
+    enum system_state state;         /* UNKNOWN: the world did not answer in time */
     char release[SYSTEM_WORD_BYTES]; /* of its Linux layer; empty: it does not say */
     enum system_python python;
     enum system_random random;
