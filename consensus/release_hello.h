@@ -31,8 +31,6 @@ enum {
     /* has the memory and the log for deltas of EPOCH_PAGES_LARGE, and of EPOCH_PAGES_WIDE pages */
     CAPABILITY_LARGE_EPOCHS = 1u << 24,
     CAPABILITY_WIDE_EPOCHS = 1u << 25,
-    CAPABILITY_CLOCKS = 1u << 2,
-    CAPABILITY_WALL_STATE = 1u << 16,
 };
 /* Always sent, never tested. The previous release withholds messages from a peer without them. Bit
  * 21 also makes it finalize its disk before it accepts a link, so it may be sent any format. */

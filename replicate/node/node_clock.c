@@ -302,7 +302,6 @@ void node_clock_init(struct node *node)
     const uint8_t *port = node->boot->time_server_port;
     clocks_init(&node->clock.clocks);
     node->clock.wall.state = WALL_UNSET;
-    node->release.capabilities |= CAPABILITY_WALL_STATE;
     node->clock.hardware = CLOCK_SPAN_UNKNOWN;
     (void)node_clock_use_server(node, node->boot->time_server, (uint16_t)(port[0] | port[1] << 8));
 }
