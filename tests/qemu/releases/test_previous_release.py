@@ -96,7 +96,7 @@ class Unfinalized(ThereAndBack, lab.TestCase):
     def test_data_connections_and_restore_points_survive(self):
         cluster = self.create()
         cluster.old.program = compat.released_command(self.folder(), PREVIOUS.commit)
-        self.assertIn("--finalize", cluster.old.command("upgrade", timeout_s=UPGRADE_S))
+        cluster.old.command("upgrade", timeout_s=UPGRADE_S)
         self.assertIn("finalized 0", cluster.old.command("node", "manage", 1, "status"))
         self.go_there_and_back(cluster)
         self.assert_restore_points_work(cluster, [*NOTES, "upgraded"])

@@ -162,7 +162,6 @@ class Contents:
         cluster.command("rewind", "last", "--yes")
         self.assertEqual(json.loads(cluster.execute(READ_OBJECTS)), notes)
         cluster.command("rewind", "second", "--yes")
-        cluster.command("upgrade", timeout_s=600)  # UPDATE
         self.assert_code_is_current(cluster)
         self.assert_holds(cluster, ["first", "second"], step=16)
 
@@ -173,7 +172,6 @@ class Contents:
             self.addCleanup(self.remove_cluster, heir)
             self.assertExit(lab.eidolon("restore", backup, heir.directory, *self.secret), OK)
             heir.start()
-            heir.command("upgrade", timeout_s=600)  # UPDATE
             self.assert_code_is_current(heir)
             self.assert_holds(heir, NOTES)
             self.note(heir, "restored")
