@@ -55,8 +55,8 @@ static enum outcome warn_of_secrets(const struct cluster *cluster)
     char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
     printf("warning: before this upgrade, /dev/urandom and /dev/random returned no random bytes in "
            "this world.\nReplace all keys, passwords and other secrets that were generated from "
-           "them: they are predictable.\nSecrets from getrandom(2) are not affected. The manual "
-           "lists both kinds: docs/upgrading.md\n"
+           "them: they are predictable.\nSecrets from getrandom(2) are not affected. The changelog "
+           "lists both kinds: CHANGELOG.md\n"
            "A service that was started as root by mistake stays root until it restarts; to list "
            "them: %s shell %s -- systemctl status\n",
            command_name(), cluster->shown);
