@@ -97,6 +97,9 @@ class Unfinalized(ThereAndBack, lab.TestCase):
         cluster = self.create()
         cluster.old.program = compat.released_command(self.folder(), PREVIOUS.commit)
         cluster.old.command("upgrade", timeout_s=UPGRADE_S)
+        cluster.old.stop()  # or `upgrade` would replace the background process of 0.8.5
+        cluster.old.start()
+        cluster.old.wait_ok()
         self.assertIn("finalized 0", cluster.old.command("node", "manage", 1, "status"))
         self.go_there_and_back(cluster)
         self.assert_restore_points_work(cluster, [*NOTES, "upgraded"])
