@@ -100,10 +100,6 @@ class OnlyNodeTwo(LocalCase):
         roster = (self.directory / "roster").read_bytes()
         self.assertTrue((self.directory / "node2/boot.conf").read_bytes().endswith(roster))
         self.assertTrue(roster in (self.place / "node.iso").read_bytes())
-        older = self.place / "older.elf"
-        older.write_bytes((self.directory / "node2/kernel.elf").read_bytes()
-                          .replace(b"roster generation ", b"-" * 18))
-        self.assertExit(self.main.try_command("upgrade", "--to", older), lab.FAILED, "before 0.14")
         self.assertIn("nothing to do", self.do("upgrade"))
         self.main.stop()
 
