@@ -61,7 +61,8 @@ static bool read_release(const char *kernel, char release[STATUS_WORD_BYTES])
 bool kernel_may_be_release(const char *kernel, const char *release)
 {
     char own[STATUS_WORD_BYTES];
-    return read_release(kernel, own) && (own[0] == 0 || strcmp(own, release) == 0);
+    return read_release(kernel, own) &&
+           strcmp(own[0] != 0 ? own : RELEASE_TEXT_FIRST, release) == 0;
 }
 
 bool kernel_is_foreign(const char *kernel)
