@@ -55,7 +55,8 @@ void sim_check_silence(struct sim_node *node)
     const uint64_t least_ms = sim->is_dedicated
                                   ? TIMERS_DEDICATED_HEARTBEAT_MS + TIMERS_DEDICATED_STALL_MS
                                   : TIMERS_ELECTION_MS_MIN;
-    uint64_t least_ns = least_ms * 10000ull * TIMEOUT_PERCENT;
+    /* The library counts whole milliseconds, so its timer can start up to one early. */
+    uint64_t least_ns = (least_ms - 1) * 10000ull * TIMEOUT_PERCENT;
     if (node->heard_at_ns != 0 && !clock_changed && silence_ns < least_ns) {
         sim_fail(sim, SIM_EXIT_INVARIANT + SIM_HEARD,
                  "HEARD node %u stands for election, and its leader was silent for %llu ms only",
