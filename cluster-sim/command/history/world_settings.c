@@ -10,11 +10,6 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/nodes/status/status.h"
 
-enum outcome world_settings_require(const struct cluster *cluster, const char *what)
-{
-    return system_need_code(cluster, what);
-}
-
 enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
                                 const char *request)
 {

@@ -4,8 +4,6 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* As system_need_code. */
-MUST_CHECK enum outcome world_settings_require(const struct cluster *cluster, const char *what);
 /* Send a `request` that begins with `set`, with its newline. */
 MUST_CHECK enum outcome world_settings_ask(const struct cluster *cluster, const char *what,
                                            const char *request);

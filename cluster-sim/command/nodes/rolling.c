@@ -222,7 +222,7 @@ static enum outcome restart_refused(struct rolling *rolling)
     struct cluster *cluster = rolling->cluster;
     FOR_EACH_NODE (node, cluster->members) {
         enum node_need need = rolling->status->nodes[node].need;
-        if ((need == NEED_RELEASE || need == NEED_UPGRADE) && rolling->starts[node] == 0 &&
+        if (need == NEED_RELEASE && rolling->starts[node] == 0 &&
             !rolling->is_changed(rolling, node)) {
             return restart(rolling, node, false);
         }

@@ -207,7 +207,7 @@ static enum outcome run_network_ports(struct cluster *cluster, const struct argu
     struct open_ports wanted, list = {0};
     const int count = arguments->word_count - 1;
     TRY(parse_list(arguments->words + 1, count, &wanted));
-    TRY(world_settings_require(cluster, WHAT));
+    TRY(system_need_code(cluster, WHAT));
     TRY(fetch_list(cluster, &list));
     if (count > 0) {
         TRY(store_list(cluster, &wanted));

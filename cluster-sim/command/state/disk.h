@@ -68,10 +68,6 @@ MUST_CHECK int disk_write_member(const struct cluster *cluster, const struct dis
 /* Read the trailer, unchecked. Returns 0 or an errno value (ENOENT: there is none). */
 MUST_CHECK int disk_read_roster(const char *path, struct roster *roster);
 
-/* Let the world of that boot configuration, which has keys for ssh, live the history of `drawn`
- * (secrets_draw_history). Returns 0 or an errno value. */
-MUST_CHECK int disk_write_history(const char *path, const struct boot_network *drawn);
-
 /* Which history the world lives of the node whose boot configuration `path` is. Returns 0 or an errno value. */
 MUST_CHECK int disk_read_history(const char *path, uint64_t *history);
 

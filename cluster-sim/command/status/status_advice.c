@@ -50,7 +50,6 @@ static const struct advice advices[NODE_NEEDS] = {
          "and Python may lose its objects: @e move @d @n --force",
          NULL},
     [NEED_RELEASE] = {"node @n takes no part: @r", NULL, NULL}, /* advise_release */
-    [NEED_UPGRADE] = {"node @n: @r; upgrade it: @e upgrade @d", NULL, NULL},
     [NEED_OWN_DISK] = {"node @n takes no part: @r", "put its own disk back, as @f",
                        "if that is lost, it can begin with a blank one, " BLANK},
     [NEED_REPAIR] = {"node @n takes no part: @r",

@@ -21,11 +21,6 @@ unsigned status_cores_online(const struct node_status *node)
     return node->cores_online != 0 ? (unsigned)node->cores_online : 1;
 }
 
-bool status_node_knows_cores(const struct node_status *node)
-{
-    return strverscmp(node->release, "0.14") >= 0;
-}
-
 static void print_node(const struct cluster *cluster, unsigned node,
                        const struct node_status *about, unsigned cores)
 {

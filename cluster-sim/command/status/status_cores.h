@@ -9,7 +9,6 @@ unsigned status_cores_configured(const struct cluster *cluster,
                                  const struct cluster_status *status);
 /* For a node that has answered. */
 unsigned status_cores_online(const struct node_status *node);
-bool status_node_knows_cores(const struct node_status *node);
 
 /* Prints nothing if the cluster has one core, and that is enough. */
 void status_print_cores(const struct cluster *cluster, const struct cluster_status *status);

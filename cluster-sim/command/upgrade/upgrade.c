@@ -274,9 +274,10 @@ static enum outcome change_nodes(struct rolling *change)
         return rolling_run(change);
     }
     TRY(upgrade_restart_background(cluster));
-    if (rolling_next(change) != 0 && status.leader != 0) {
+    const bool has_work = rolling_next(change) != 0;
+    if (has_work && status.leader != 0) {
         (void)history_keep_undo(cluster, "upgrade");
-    } else if (rolling_next(change) != 0) {
+    } else if (has_work) {
         progress("no restore point is kept before this upgrade: no node leads");
     }
     return rolling_run(change);

@@ -11,7 +11,7 @@ from lab import FAILED, OK
 from processes import Process, wait_for
 from sets import release, slow
 
-PREVIOUS = earlier_releases.table()[-1]
+PREVIOUS = earlier_releases.previous()
 OLD_CODE = "the world runs the code of an earlier release"
 UPDATED = "live update complete"
 TICKER = """

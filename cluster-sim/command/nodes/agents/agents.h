@@ -64,15 +64,12 @@ MUST_CHECK enum status agents_check_sizes(const struct cluster *cluster, unsigne
 MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node,
                                            const char *path);
 
-/* Stage the bundles of the cluster in `directory` on the hosts of stopped nodes
- * (migration_hosts.h), except the `absent` ones (may be NULL). A staged bundle blocks the node's
+/* Stage the bundles of the cluster in `directory` on the hosts of stopped nodes,
+ * except the `absent` ones (may be NULL). A staged bundle blocks the node's
  * start: the starting command has it installed if the node is not known yet (bundle.h), or else
  * dropped. FAILED, TIMED_OUT: reported; some hosts may have theirs. */
 MUST_CHECK enum outcome agents_give_bundles(const struct cluster *cluster, const char *directory,
                                             const bool absent[COMMAND_NODES_MAX + 1]);
-
-/* Drop the staged bundles on all hosts. FAILED: a host is unreachable; reported. */
-MUST_CHECK enum outcome agents_drop_bundles(const struct cluster *cluster);
 
 /* Send `verb` (start or stop) to all at once. Returns the number of failures. They are reported,
  * except a start's BUSY. */

@@ -183,24 +183,3 @@ enum outcome agents_give_bundles(const struct cluster *cluster, const char *dire
     }
     return outcome == OUTCOME_OK ? await(sendings, count, within_ms, "bundle") : outcome;
 }
-
-enum outcome agents_drop_bundles(const struct cluster *cluster)
-{
-    struct sending sendings[COMMAND_NODES_MAX];
-    FOR_EACH_NODE (node, cluster->members) {
-        const unsigned at = node - 1;
-        sendings[at] = (struct sending){.node = node};
-        ask(sendings, at, COMMAND_MANAGEMENT_DEADLINE_MS, "bundle drop");
-    }
-    background_calls_wait_nodes(calls, cluster->members,
-                                clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS +
-                                    COMMAND_AGENT_MARGIN_MS);
-    FOR_EACH_NODE (node, cluster->members) {
-        const unsigned at = node - 1;
-        if (calls[at].status != STATUS_OK) {
-            return outcome_fail(OUTCOME_FAILED, "all hosts have to take part, and node %u: %s",
-                                at + 1, calls[at].sentence);
-        }
-    }
-    return OUTCOME_OK;
-}

@@ -42,7 +42,6 @@ static const struct answer_field {
     {"node", "incarnation", TO(incarnation)},
     {"node", "boot", TO(boot)},
     {"node", "uptime_ms", TO(uptime_ms)},
-    {"formats", "", AS(VALUE_PRESENT, can_finalize)},
     {"formats", "finalized", TO(is_finalized)},
     {"processor", "lacks", AS(VALUE_LIST, lacks)},
     {"features", "missing", AS(VALUE_TEXT, missing_features)},

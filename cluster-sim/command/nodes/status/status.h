@@ -41,7 +41,6 @@ enum node_need {
     NEED_PROCESSOR,    /* its own cannot run what this cluster's world runs */
     NEED_FEATURES,     /* its processor lacks some that the world has seen; it stores and votes */
     NEED_RELEASE,      /* another release wrote its disk, which is whole */
-    NEED_UPGRADE,      /* it cannot join: its release lacks a format that the others use */
     NEED_OWN_DISK,     /* the disk is another one, or cut short */
     NEED_REPAIR,       /* the disk is damaged */
     NEED_WORLD,        /* the disk of a cluster's only node is blank */
@@ -108,7 +107,7 @@ struct node_status {
     char absence[STATUS_REASON_BYTES];       /* why there is no QEMU, or no answer */
     bool answered;                           /* its management port did; what follows is then set */
     char release[STATUS_WORD_BYTES];
-    bool can_finalize, is_finalized;         /* include/management.h, `formats` */
+    bool is_finalized;                       /* include/management.h, `formats` */
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
     char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing */
     uint64_t cpu_features;                   /* of that line */
