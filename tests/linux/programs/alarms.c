@@ -42,6 +42,7 @@ static void test_alarm(void)
     TRY(setitimer(ITIMER_REAL, &often, NULL));
     wait_for(3);
     TRY(setitimer(ITIMER_REAL, &none, &before));
+    caught = 0; /* the timer may have fired again before it was stopped */
     printf("every %ld us\n", (long)before.it_interval.tv_usec);
     TRY(setitimer(ITIMER_VIRTUAL, &soon, NULL));
     wait_for(1);
