@@ -192,7 +192,7 @@ class System(unittest.TestCase):
         half = self.archive[:len(self.archive) // 2]
         client = self.world.connect(first=b"system %d\n" % len(self.archive) + half)
         client.expect("h 0\n")
-        self.assertIn("another client", self.ask(b"system 9\n"))
+        self.assertRegex(self.ask(b"system 9\n"), r"\Ap 1\nh 2\nr \d+\nanother client")
         client.close()
         world.wait_until(lambda: "another" not in self.ask(b"system 9\n", b"no archive"), "it left")
         self.archive = archive({"/only/cat": "/usr/bin/cat", **programs("/bin/sh")})

@@ -18,6 +18,8 @@
 #include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 
+enum { LOOK_MS = 200 };
+
 static enum outcome fail_system(const struct cluster *cluster, int error)
 {
     return outcome_fail(
@@ -27,12 +29,33 @@ static enum outcome fail_system(const struct cluster *cluster, int error)
         cluster->shown, SYSTEM_FILE, strerror(error), command_name(), cluster->shown);
 }
 
+/* Ask to upload `bytes`; `line` gets the answer. Another upload may still last, also that of a
+ * killed command. The world ends it when its client has gone, or has been silent for a minute. */
+static enum outcome await_turn(struct remote *remote, const struct cluster *cluster, uint64_t bytes,
+                               char line[REMOTE_LINE_BYTES_MAX])
+{
+    char first[64];
+    (void)snprintf(first, sizeof first, "system %llu\n", (unsigned long long)bytes);
+    for (unsigned looks = 0;; looks++) {
+        TRY(remote_greet(remote, cluster, "start", first, "p 1", "p ", line));
+        TRY(remote_read_line(remote, line));
+        if (strcmp(line, "h 2") != 0) {
+            return OUTCOME_OK;
+        }
+        remote_close(remote);
+        if (looks == 0) {
+            progress("another command is bringing the system's files; waiting until it has ended");
+        }
+        sleep_ms(LOOK_MS);
+    }
+}
+
 /* `own` supplies the settings if the cluster's directory has none. */
 static enum outcome send_system(const struct cluster *cluster, const char *path,
                                 const struct create_options *own)
 {
     static struct remote remote;
-    char line[REMOTE_LINE_BYTES_MAX], first[64];
+    char line[REMOTE_LINE_BYTES_MAX];
     struct stat facts = {.st_size = 0};
     int file = open(path, O_RDONLY | O_CLOEXEC), error = file < 0 ? errno : 0;
     if (error == 0 && fstat(file, &facts) != 0) {
@@ -44,13 +67,9 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
         error = file_load(SETTINGS_FILE, ROOTFS_SETTINGS_BYTES_MAX, &kept, &settings_bytes);
     }
     const char *settings = kept != NULL ? kept : own->settings;
-    (void)snprintf(first, sizeof first, "system %llu\n",
-                   (unsigned long long)facts.st_size + settings_bytes);
-    enum outcome outcome = remote_greet(&remote, cluster, "start", first, "p 1", "p ", line);
-    if (outcome == OUTCOME_OK) {
-        outcome = remote_read_line(&remote, line); /* `h 1`: it has one */
-    }
-    if (outcome == OUTCOME_OK && strcmp(line, "h 1") != 0) {
+    const uint64_t bytes = (uint64_t)facts.st_size + settings_bytes;
+    enum outcome outcome = await_turn(&remote, cluster, bytes, line);
+    if (outcome == OUTCOME_OK && strcmp(line, "h 1") != 0) { /* `h 1`: it has a system */
         if (error != 0 || facts.st_size == 0) {
             outcome = fail_system(cluster, error == 0 ? EINVAL : error);
         } else {

@@ -5,8 +5,9 @@
  *   files BYTES      more files, replacing those of the same name
  *   tar              for tests: the root file system until end of input. The reply is a sentence
  *
- * The reply is `p 1` (protocol version); for `system`, `h 0` (absent) or `h 1` (present, so no
- * upload is accepted); finally `x MEMBERS`, or `r BYTES` and a reason. A query also gets:
+ * The reply is `p 1` (protocol version); for `system`, `h 0` (absent), `h 1` (present, so no upload
+ * is accepted) or `h 2` (this upload is refused while another lasts); finally `x MEMBERS`, or
+ * `r BYTES` and a reason. A query also gets:
  *   `z 1`, `z 0`   directly after `h`: whether the warning of files/random.h is due
  *   `o PORT...`    after `h 1`, if there were settings (../boot/arrival.h)
  *   memory usage (objects/linux/memory/budget.h), then the lines of boot_report
@@ -220,7 +221,8 @@ static void begin_system(struct connection *connection, struct words words)
         send_slabinfo(connection);
         return;
     }
-    say_line(connection, "p 1\nh %llu\n", rootfs_state == ROOTFS_PRESENT);
+    const bool is_second = bytes != 0 && rootfs_state == ROOTFS_UPLOADING;
+    say_line(connection, "p 1\nh %llu\n", is_second ? 2 : rootfs_state == ROOTFS_PRESENT);
     if (bytes == 0)
         say_line(connection, "z %llu\n", random_warning_is_due());
     if (bytes == 0 && arrival_ports() != NULL) {
@@ -243,7 +245,7 @@ static void begin_system(struct connection *connection, struct words words)
     }
     if (bytes == 0 || rootfs_state == ROOTFS_PRESENT)
         connection_close(connection);
-    else if (rootfs_state == ROOTFS_UPLOADING)
+    else if (is_second)
         connection_refuse(connection, "another client brings the system's files just now");
     else
         begin(connection, bytes, true);

@@ -7,7 +7,7 @@ import subprocess
 
 import lab
 from lab import EIDOLON, OK, wait_until
-from processes import Process
+from processes import Process, wait_for
 from programs import CORRUPT
 from scenario import Scenario
 from sets import slow
@@ -125,13 +125,30 @@ class Killed(Scenario, lab.TestCase):
 
 @slow
 class Reset(lab.TestCase):
-    def test_reset_keeps_the_crashed_world_and_its_restore_points(self):
+    def crashed_cluster(self):
         cluster = self.cluster(nodes=1)
         cluster.execute("root.kept = 42")
         cluster.command("history", "keep", "then")
         cluster.command("world", "isolation", "off")
         cluster.try_command("exec", CORRUPT)
         wait_until(lambda: cluster.status()["worlds"][0]["state"] == "stopped", "the crash")
+        return cluster
+
+    def test_start_waits_for_the_end_of_an_interrupted_upload(self):
+        cluster = self.crashed_cluster()
+        cluster.command("node", "manage", 1, "reset")
+        wait_until(lambda: cluster.status()["worlds"][0]["state"] == "running", "a new world")
+        upload = cluster.connect("system 1000000")
+        self.addCleanup(upload.close)
+        upload.wait_for("h 0\n")
+        with Process([EIDOLON, "start", cluster.directory]) as start:
+            wait_for(start, lambda: "another command" in start.output(), "`start` waits")
+            upload.close()
+            self.assertEqual(start.wait(lab.START_S), OK, start.output())
+        self.assertEqual(cluster.execute("6 * 7"), "42\n")
+
+    def test_reset_keeps_the_crashed_world_and_its_restore_points(self):
+        cluster = self.crashed_cluster()
         before = len(cluster.moments())
         for _ in kills(self, "world", "reset", cluster.directory, done="would destroy it"):
             pass
