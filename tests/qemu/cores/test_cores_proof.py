@@ -13,7 +13,6 @@ from sets import release
 
 FAULTS = int(os.environ.get("EIDOLON_CORES_FAULTS", 6))
 OTHER_KERNEL = os.path.join(ROOT, "build", "tests", "linux_moved_kernel.elf")
-RELEASE_0_13 = earlier_releases.commits()["0.13.0"]
 PROGRAMS = {
     "c": "/app/checksums threads 3 400 20000 32 clock",
     "go": "/app/go",
@@ -107,12 +106,12 @@ class Proof(ChecksumsCase):
 
 
 @release
-@earlier_releases.needs(RELEASE_0_13)
+@earlier_releases.needs(compat.RELEASE_0_8_5)
 class EarlierRelease(ChecksumsCase):
     def test_its_world_gets_cores(self):
         self.compile("checksums")
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
-                                          release=RELEASE_0_13)
+                                          release=compat.RELEASE_0_8_5)
         cluster.old.command("put", self.app, "--to", "/app")
         cluster.command("upgrade")
         cluster.command("resize", "--cores", 2)

@@ -1,4 +1,4 @@
-"""Release 0.13 does not discard."""
+"""Release 0.8.5 does not discard."""
 
 import compat
 import earlier_releases
@@ -6,16 +6,15 @@ import lab
 import test_space
 from sets import release
 
-RELEASE = earlier_releases.commits()["0.13.0"]
 UPGRADE_S = 600
 
 
 @release
-@earlier_releases.needs(RELEASE)
+@earlier_releases.needs(compat.RELEASE_0_8_5)
 class UpgradeSpace(lab.TestCase):
     def test_its_free_space_comes_back(self):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small", "--size", "256M",
-                                          release=RELEASE)
+                                          release=compat.RELEASE_0_8_5)
         before = test_space.fill_and_free(cluster.old)
         cluster.command("upgrade", timeout_s=UPGRADE_S)
         test_space.wait_shrunk(cluster, before)
