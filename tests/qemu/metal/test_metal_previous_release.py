@@ -3,7 +3,6 @@
 import os
 import subprocess
 
-import compat
 import earlier_releases
 import kernel_slots
 import lab
@@ -18,23 +17,9 @@ PREVIOUS = earlier_releases.previous()
 @release
 @earlier_releases.needs(PREVIOUS.commit)
 class PreviousRelease(kernel_slots.TestCase):
-    def install_previous(self):
-        """Sets `plant`, and returns the same cluster with the previous command."""
-        self.plant = lab.Cluster(f"{self.place}/plant")
-        old = lab.Cluster(self.plant.directory)
-        old.program = compat.released_command(f"{self.place}/old", PREVIOUS.commit)
-        old.command("create", "--system", "small", "--hosts", metal.ADDRESSES[0],
-                    *metal.NETWORK_OPTIONS[:-1], "none")
-        self.assertExit(lab.eidolon("image", "--generic", "--iso", f"{self.place}/generic.iso",
-                                    program=old.program), lab.OK)
-        self.serve_dhcp()
-        self.install(old, 1, self.machine())
-        old.start()
-        old.execute("root.day = 'monday'")
-        return old
-
     def test_a_connection_continues_there_and_back(self):
-        old = self.install_previous()
+        old = self.install_release(PREVIOUS.commit)
+        old.execute("root.day = 'monday'")
         old_kernel = os.path.join(self.place, "old/usr/lib/eidolon/kernel.elf")
         self.assertRuns(old_kernel)
         cat = self.enterContext(Process([old.program, "shell", old.directory, "--", "cat"],

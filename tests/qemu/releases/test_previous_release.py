@@ -40,7 +40,7 @@ class ThereAndBack(Contents):
 
         self.assertEqual([is_new(node) for node in (1, 2, 3)], [False] * 3)
         cluster.command("upgrade", timeout_s=UPGRADE_S)
-        self.assert_code_is_current(cluster)
+        compat.assert_code_is_current(self, cluster)
         self.assertEqual([is_new(node) for node in (1, 2, 3)], [True] * 3)
         cluster.wait_ok()
 

@@ -42,7 +42,7 @@ class Running_0_8_5(Stopped, lab.TestCase):
     def open(self, cluster):
         """It is too old for a rolling upgrade, so the command stops it."""
         cluster.command("upgrade", timeout_s=600)
-        self.assert_code_is_current(cluster)
+        compat.assert_code_is_current(self, cluster)
         self.assert_project_is_kept(cluster)
 
 

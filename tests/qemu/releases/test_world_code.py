@@ -1,12 +1,12 @@
 """A stored world with the code of an earlier release gets the live update when it is opened."""
 
-import contextlib
 import os
 import subprocess
 
 import compat
 import earlier_releases
 import lab
+from compose_project import Project
 from lab import FAILED, OK
 from processes import Process, wait_for
 from sets import release, slow
@@ -53,11 +53,8 @@ class StoredWorld(lab.TestCase):
         self.assertEqual(cluster.execute(NEXT_TICK), "[1, 2, 3]\n")
 
     def assert_has_new_code(self, cluster):
-        """`x 1`: it is the kernel's code, byte for byte (port_live_update.c)."""
         self.assertNotIn(OLD_CODE, cluster.try_command("status").stderr)
-        with contextlib.closing(cluster.connect("renew")) as world:
-            world.wait_for("p 1\n")
-            self.assertEqual(world.wait_for("\n"), b"x 1\n")
+        compat.assert_code_is_current(self, cluster)
         self.assertEqual(cluster.execute(NEXT_TICK), "[1, 2, 3]\n")
 
     def assert_restore_updates(self, source, *options):
@@ -129,6 +126,18 @@ class Of0_8_5(Older, StoredWorld):
 @earlier_releases.needs(compat.RELEASE_0_14_1)
 class Of0_14_1(Older, StoredWorld):
     COMMIT = compat.RELEASE_0_14_1
+
+    def test_up_updates_it(self):
+        self.stored.old.stop()
+        project = Project(self.place)
+        self.stored.environment = project.environment
+        self.stored.command("up", project.describe({"web": {}}))
+        self.assert_has_new_code(self.stored)
+
+    def test_recover_updates_it(self):
+        self.stored.old.stop()
+        self.stored.command("recover", "--yes", "--from", 1)
+        self.assert_has_new_code(self.stored)
 
 
 @slow

@@ -1,5 +1,6 @@
 """Clusters, kernels and commands of earlier releases. earlier_releases.py has their files."""
 import atexit
+import contextlib
 import os
 import subprocess
 import tempfile
@@ -83,6 +84,13 @@ def released_cluster(test, *options, release=RELEASE_81BB865):
     test.assertExit(created, OK)
     cluster.old.start()
     return cluster
+
+
+def assert_code_is_current(test, cluster):
+    """`x 1`: the world runs its kernel's code, byte for byte (port_live_update.c)."""
+    with contextlib.closing(cluster.connect("renew")) as world:
+        world.wait_for("p 1\n")
+        test.assertEqual(world.wait_for("\n"), b"x 1\n")
 
 
 class Program:

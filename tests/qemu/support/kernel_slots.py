@@ -6,7 +6,9 @@ import re
 import struct
 from pathlib import Path
 
+import compat
 import kernel_variants
+import lab
 import metal
 from lab import wait_until
 
@@ -59,6 +61,20 @@ class TestCase(metal.TestCase):
         machine = self.machine(**hardware)
         self.write_installed_disk(self.plant, metal.ADDRESSES[0], machine)
         return machine
+
+    def install_release(self, commit):
+        """Sets `plant`, a running node of that release. Returns it with the old command."""
+        self.plant = lab.Cluster(f"{self.place}/plant")
+        old = lab.Cluster(self.plant.directory)
+        old.program = compat.released_command(f"{self.place}/old", commit)
+        old.command("create", "--system", "small", "--hosts", metal.ADDRESSES[0],
+                    *metal.NETWORK_OPTIONS[:-1], "none")
+        self.assertExit(lab.eidolon("image", "--generic", "--iso", f"{self.place}/generic.iso",
+                                    program=old.program), lab.OK)
+        self.serve_dhcp()
+        self.install(old, 1, self.machine())
+        old.start()
+        return old
 
     def start_world(self):
         for machine in self.machines:

@@ -1,6 +1,5 @@
 """All kinds of data that the command of an earlier release can store, and their checks."""
 
-import contextlib
 import json
 import os
 
@@ -137,12 +136,6 @@ class Contents:
             self.assertEqual(cluster.command("shell", *options, "--", "cat", path).split(), notes)
         large_files.verify(cluster, "/large", self.mib, step)
 
-    def assert_code_is_current(self, cluster):
-        """`x 1` says that the world runs its kernel's code already (port_live_update.c)."""
-        with contextlib.closing(cluster.connect("renew")) as world:
-            world.wait_for("p 1\n")
-            self.assertEqual(world.wait_for("\n"), b"x 1\n")
-
     def assert_project_is_kept(self, cluster):
         """Its container may restart, but is not replaced."""
         if self.has_compose:
@@ -162,7 +155,7 @@ class Contents:
         cluster.command("rewind", "last", "--yes")
         self.assertEqual(json.loads(cluster.execute(READ_OBJECTS)), notes)
         cluster.command("rewind", "second", "--yes")
-        self.assert_code_is_current(cluster)
+        compat.assert_code_is_current(self, cluster)
         self.assert_holds(cluster, ["first", "second"], step=16)
 
     def assert_saved_files_open(self):
@@ -172,7 +165,7 @@ class Contents:
             self.addCleanup(self.remove_cluster, heir)
             self.assertExit(lab.eidolon("restore", backup, heir.directory, *self.secret), OK)
             heir.start()
-            self.assert_code_is_current(heir)
+            compat.assert_code_is_current(self, heir)
             self.assert_holds(heir, NOTES)
             self.note(heir, "restored")
             self.assert_holds(heir, [*NOTES, "restored"], step=16)
