@@ -12,7 +12,7 @@ from processes import read_line
 from sets import release
 
 DEADLINE_S = 600
-LOGINS_MAX = 204  # of one user, in a world of 1 GiB
+LOGINS_MAX = 200  # of one user beside 8 of another, in a world of 1 GiB
 JOB = "echo in; read line; echo got $line"
 USERS = """
 id=1000
