@@ -17,5 +17,6 @@ class UpgradeSpace(lab.TestCase):
                                           release=compat.RELEASE_0_8_5)
         before = test_space.fill_and_free(cluster.old)
         cluster.command("upgrade", timeout_s=UPGRADE_S)
+        cluster.command("history", "keep", "upgraded")  # discards await a commit (store_discard.h)
         test_space.wait_shrunk(cluster, before)
         self.assertEqual(cluster.command("shell", "--", "cat", "/small"), "kept\n")
