@@ -9,14 +9,15 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/cluster/enter.h"
 #include "cluster-sim/command/cluster/leader.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/compose/cli/table.h"
 #include "cluster-sim/command/help.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/slips.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"
+#include "include/boot_config.h"
 
 static enum outcome check_needs(const struct cluster *cluster, const struct command *command)
 {
@@ -29,12 +30,12 @@ static enum outcome check_needs(const struct cluster *cluster, const struct comm
                             command->name, cluster->shown);
     }
     if (command->needs & (NEEDS_LINUX | NEEDS_CODE)) {
-        TRY(defaults_require_linux(cluster, command->name));
+        TRY(micropython_refuse(cluster, command->name));
     }
     if (command->needs & NEEDS_CODE) {
         TRY(system_need_code(cluster, command->name));
     }
-    if ((command->needs & NEEDS_PYTHON) && !defaults_of(cluster)->has_prompt) {
+    if ((command->needs & NEEDS_PYTHON) && cluster->world_program == BOOT_WORLD_LINUX) {
         TRY(system_need_python(cluster, command->name));
     }
     return OUTCOME_OK;

@@ -75,7 +75,7 @@ def measure_ways(results, quick):
     """A key and its echo; a command."""
     count = 200 if quick else 500
     with started_cluster(3) as cluster, tempfile.NamedTemporaryFile("w") as file:
-        file.write(cluster.command("ssh", "--config"))
+        file.write(cluster.command("ssh", "main", "--config"))
         file.flush()
         command = ["ssh", "-F", file.name]
         ways = {"plain": Plain(cluster), "ssh": Ssh(command), "desktop": Web(cluster)}

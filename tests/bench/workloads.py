@@ -50,7 +50,7 @@ def echoes(cluster):
 
 def keys(cluster):
     with tempfile.NamedTemporaryFile("w") as config, contextlib.ExitStack() as stack:
-        config.write(cluster.command("ssh", "--config"))
+        config.write(cluster.command("ssh", "main", "--config"))
         config.flush()
         openers = {"plain": (Plain, cluster), "ssh": (Ssh, ["ssh", "-F", config.name]),
                    "desktop": (Web, cluster)}

@@ -43,7 +43,7 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .protection_keys = cluster->protection_keys,
         .extra_cores = cluster_cores(cluster) - 1,
         .cpu_level = cluster->cpu_level,
-        .profile = cluster->profile,
+        .python_first = cluster->python_first,
         .retention = source->retention,
         .is_offline = cluster->hosts.reach == HOSTS_OFFLINE,
     };

@@ -169,7 +169,7 @@ static enum outcome create_heir(struct heir *heir)
         .protection_keys = facts->protection_keys,
         .cores = facts->extra_cores + 1,
         .cpu_level = facts->cpu_level,
-        .profile = facts->profile,
+        .python_first = facts->python_first,
         .hosts = *hosts,
         .heritage = &heritage,
     };

@@ -205,7 +205,7 @@ enum outcome restore_directory(const char *file, const char *directory, const ch
         .protection_keys = former.cluster.protection_keys,
         .cores = former.cluster.cores,
         .cpu_level = former.cluster.cpu_level,
-        .profile = former.cluster.profile,
+        .python_first = former.cluster.python_first,
         .hosts = former.cluster.hosts,
         .heritage = &heritage,
     };

@@ -11,8 +11,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/network/background_call.h"
-#include "cluster-sim/command/state/defaults.h"
 
 const struct command_option open_option = {"--open", .help = "open the link with xdg-open"};
 

@@ -13,8 +13,8 @@
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/terminal.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };

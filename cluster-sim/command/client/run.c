@@ -1,6 +1,6 @@
 /* `run`: runs a local program in a new session of the world.
  *
- * Its directory, without hidden files and clusters, is copied to below `root/programs` and stays
+ * Its directory, without hidden files and clusters, is copied to below /srv/programs and stays
  * there; if it exceeds RUN_BYTES_MAX, only Python files and packages are copied. The session ends
  * with the program, and survives a disconnect of its client. */
 #include <ctype.h>
@@ -28,9 +28,10 @@
 #include "cluster-sim/command/client/run_undo.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/client/tar_write.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 
 static const struct command_option watch_option = {
@@ -60,15 +61,21 @@ struct program {
     struct round *round;
     char **arguments;
     int argument_count;
-    bool sources_only;
+    bool is_large; /* its directory is */
     bool watched;  /* it restarts when a file changes */
     bool is_linux; /* a program of the system runs it, and no session's Python */
     bool alone;    /* the world's Python, but in a process of its own */
 };
 
+static bool is_in_session(const struct program *program)
+{
+    return !program->is_linux && !program->alone;
+}
+
 static uint64_t mark_of(const struct program *program)
 {
-    struct run_extent extent = {.filter = program->sources_only ? run_is_source : run_comes_along};
+    const bool sources_only = program->is_large && is_in_session(program);
+    struct run_extent extent = {.filter = sources_only ? run_is_source : run_comes_along};
     run_measure(&extent, program->directory);
     return extent.mark;
 }
@@ -78,31 +85,27 @@ static bool has_system(const struct program *program)
     return program->cluster->world_program == BOOT_WORLD_LINUX;
 }
 
-/* Is it brought, and does it end, as the programs of a system do? */
-static bool as_command(const struct program *program)
-{
-    return has_system(program) &&
-           (!defaults_of(program->cluster)->runs_python || program->is_linux || program->alone);
-}
-
 static bool is_linux(const struct program *program)
 {
     return program->is_linux;
 }
 
-static struct run_linux for_linux(const struct program *program)
+static enum outcome send_tar(const struct program *program, const struct run_tree *tree)
 {
-    return (struct run_linux){.cluster = program->cluster,
-                              .file = program->file,
-                              .directory = program->directory,
-                              .name = program->name,
-                              .place = program->place,
-                              .arguments = program->arguments,
-                              .argument_count = program->argument_count,
-                              .stays = !program->watched};
+    char name[sizeof program->place + NAME_MAX + 1];
+    struct tar_writer tar = tar_begin(tmpfile());
+    (void)snprintf(name, sizeof name, "%s/%s", program->place, program->name);
+    if (tree->filter != NULL) {
+        tar_add_tree(&tar, program->directory, program->place, run_changes_include);
+    }
+    if (run_changes_include_program()) {
+        tar_add_program(&tar, program->file, name);
+    }
+    return tar_send(&tar, program->cluster, "run", program->file);
 }
 
-static enum outcome send_changes(const struct program *program, struct remote *remote)
+/* A MicroPython world has no files. */
+static enum outcome send_objects(const struct program *program, struct remote *remote)
 {
     char own[NAME_MAX * 3 + sizeof program->place];
     enum outcome outcome = transfer_send(remote, program->directory, program->directory,
@@ -118,21 +121,28 @@ static enum outcome send_changes(const struct program *program, struct remote *r
     return outcome;
 }
 
+/* NULL: only the program comes along. */
+static transfer_filter *choose_filter(const struct program *program)
+{
+    if (!program->is_large) {
+        return run_comes_along;
+    }
+    return is_in_session(program) ? run_is_source : NULL;
+}
+
 static enum outcome bring(const struct program *program)
 {
     static struct remote remote;
-    if (as_command(program)) {
-        const struct run_linux same = for_linux(program);
-        return run_linux_bring(&same);
-    }
     const struct run_tree tree = {.directory = program->directory,
                                   .name = program->name,
                                   .place = program->place,
-                                  .filter =
-                                      program->sources_only ? run_is_source : run_comes_along};
+                                  .filter = choose_filter(program),
+                                  .as_tar = has_system(program)};
     TRY(remote_open(&remote, program->cluster, "run"));
     enum outcome outcome = run_changes_choose(&remote, &tree);
-    outcome = outcome == OUTCOME_OK ? send_changes(program, &remote) : outcome;
+    if (outcome == OUTCOME_OK) {
+        outcome = tree.as_tar ? send_tar(program, &tree) : send_objects(program, &remote);
+    }
     outcome = outcome == OUTCOME_OK ? run_changes_record(&remote) : outcome;
     remote_close(&remote);
     return outcome;
@@ -160,8 +170,7 @@ static void write_literal(FILE *source, const char *text)
 static void write_path(FILE *source, const struct program *program)
 {
     char path[sizeof program->place + NAME_MAX + 8];
-    (void)snprintf(path, sizeof path, "/%s%s/%s", as_command(program) ? RUN_LINUX_HOME : "",
-                   program->place, program->name);
+    (void)snprintf(path, sizeof path, "/%s/%s", program->place, program->name);
     write_literal(source, path);
 }
 
@@ -191,14 +200,20 @@ static char *write_source(const struct program *program)
 static enum outcome execute(const struct program *program)
 {
     if (is_linux(program)) {
-        const struct run_linux same = for_linux(program);
+        const struct run_linux same = {.cluster = program->cluster,
+                                       .file = program->file,
+                                       .name = program->name,
+                                       .place = program->place,
+                                       .arguments = program->arguments,
+                                       .argument_count = program->argument_count,
+                                       .stays = !program->watched};
         return (enum outcome)run_linux_execute(&same);
     }
     char target[sizeof program->session + 8], feeding[sizeof program->session + 24];
     char *source = write_source(program);
     (void)snprintf(target, sizeof target, "/run/%s", program->session);
     (void)snprintf(feeding, sizeof feeding, "/run-%s/%s",
-                   as_command(program) ? "as-command" : "with-input", program->session);
+                   has_system(program) ? "as-command" : "with-input", program->session);
     if (source == NULL) {
         return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
     }
@@ -223,7 +238,7 @@ static enum outcome execute(const struct program *program)
                                "`exec`; " MICROPYTHON_ADVICE);
     }
     free(source);
-    return as_command(program) && request.status != 0 ? (enum outcome)request.status : outcome;
+    return has_system(program) && request.status != 0 ? (enum outcome)request.status : outcome;
 }
 
 /* --- Once, or again and again --- */
@@ -232,7 +247,7 @@ static enum outcome execute(const struct program *program)
 static bool may_deploy(const struct program *program)
 {
     struct run_extent extent = {.filter = run_is_source, .seeks_application = true};
-    if (!has_system(program) || program->is_linux || program->alone) {
+    if (!has_system(program) || !is_in_session(program)) {
         return false;
     }
     run_measure(&extent, program->directory);
@@ -357,8 +372,7 @@ static enum outcome run_and_watch(const struct program *program)
 
 /* --- The command --- */
 
-/* The session is named after the file. The directory in the world is named after the local one and
- * its full path, so that two programs do not collide. */
+/* The session is named after the file. */
 static enum outcome find_program(struct program *program, const char *path)
 {
     char given[PATH_MAX];
@@ -391,34 +405,49 @@ static enum outcome find_program(struct program *program, const char *path)
             isalnum((unsigned char)*at) || strchr("-_.", *at) != NULL ? *at : '_';
     }
     program->session[bytes] = 0;
+    return OUTCOME_OK;
+}
+
+/* An application is identified by its directory, so a stored cluster's stay where they are. */
+static const char *home_of(const struct program *program)
+{
+    const bool stays = program->cluster->python_first != 0 && !program->alone &&
+                       run_linux_is_python(program->file);
+    return stays || !has_system(program) ? "programs" : "srv/programs";
+}
+
+/* The directory in the world is named after the local one and its full path, so that two programs
+ * do not collide. */
+static void choose_place(struct program *program)
+{
     uint64_t mark = 0xcbf29ce484222325;
     for (const char *at = program->directory; *at != 0; at++) {
         mark = run_mix(mark, (unsigned char)*at);
     }
     char name[64] = "";
     const char *directory = strrchr(program->directory, '/');
-    bytes = 0;
+    size_t bytes = 0;
     for (const char *at = directory == NULL ? "" : directory + 1;
          *at != 0 && bytes + 1 < sizeof name; at++) {
         name[bytes++] = isalnum((unsigned char)*at) ? *at : '_';
     }
-    (void)snprintf(program->place, sizeof program->place, "programs/%s-%04x", name,
+    (void)snprintf(program->place, sizeof program->place, "%s/%s-%04x", home_of(program), name,
                    (unsigned)(mark >> 48));
     if (*program->directory == 0) {
         text_copy(program->directory, sizeof program->directory, "/");
     }
-    return OUTCOME_OK;
 }
 
 static void choose_extent(struct program *program)
 {
     struct run_extent extent = {.filter = run_comes_along};
     run_measure(&extent, program->directory);
-    program->sources_only = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
-    if (program->sources_only) {
-        progress("the directory of %s has more than %d files or %d MiB: only its Python files and "
-                 "packages come along; for others there is `put`",
-                 program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
+    program->is_large = extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX;
+    if (program->is_large) {
+        progress("the directory of %s has more than %d files or %d MiB: only %s along; for others "
+                 "there is `put`",
+                 program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20,
+                 is_in_session(program) ? "its Python files and packages come" : "that file comes");
     }
 }
 
@@ -426,14 +455,7 @@ static void choose_extent(struct program *program)
 static enum outcome choose_runner(struct program *program)
 {
     struct system_look look = {.python = PYTHON_UNTOLD};
-    TRY(program->alone ? defaults_require_linux(program->cluster, "run --alone") : OUTCOME_OK);
-    if (defaults_of(program->cluster)->runs_python) {
-        const char *end = strrchr(program->file, '.');
-        program->is_linux = run_linux_is_program(program->file) &&
-                            !run_linux_is_python(program->file) &&
-                            (end == NULL || strcasecmp(end, ".py") != 0);
-        return OUTCOME_OK;
-    }
+    TRY(program->alone ? micropython_refuse(program->cluster, "run --alone") : OUTCOME_OK);
     enum outcome outcome = has_system(program) && run_linux_is_python(program->file)
                                ? system_ask(program->cluster, "run", &look)
                                : OUTCOME_OK;
@@ -441,7 +463,7 @@ static enum outcome choose_runner(struct program *program)
     return outcome;
 }
 
-/* FAILED: the program raised, or ended with another status than 0. */
+/* The outcome is the program's exit status. */
 static enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct program program;
@@ -456,9 +478,8 @@ static enum outcome run_program(struct cluster *cluster, const struct arguments 
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
     program.watched = arguments_has(arguments, &watch_option);
-    if (!as_command(&program)) {
-        choose_extent(&program);
-    }
+    choose_place(&program);
+    choose_extent(&program);
     return program.watched ? run_and_watch(&program) : run_once(&program);
 }
 

@@ -1,61 +1,12 @@
 #include "cluster-sim/command/client/run_linux.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/client/run_changes.h"
-#include "cluster-sim/command/client/run_directory.h"
 #include "cluster-sim/command/client/shell.h"
-#include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/client/tar_write.h"
-
-/* --- Its files -------------------------------------------------------------------------------- */
-
-static enum outcome send_changes(const struct run_linux *program, const struct run_tree *tree,
-                                 const char *name)
-{
-    struct tar_writer tar = tar_begin(tmpfile());
-    if (tree->filter != NULL) {
-        tar_add_tree(&tar, program->directory, tree->place, run_changes_include);
-    }
-    if (run_changes_include_program()) {
-        tar_add_program(&tar, program->file, name);
-    }
-    return tar_send(&tar, program->cluster, "run", program->file);
-}
-
-enum outcome run_linux_bring(const struct run_linux *program)
-{
-    static struct remote remote;
-    char place[PATH_MAX], name[PATH_MAX];
-    struct run_extent extent = {.filter = run_comes_along};
-    struct run_tree tree = {program->directory, program->name, place, run_comes_along, true};
-    if (snprintf(place, sizeof place, RUN_LINUX_HOME "%s", program->place) >= PATH_MAX ||
-        snprintf(name, sizeof name, RUN_LINUX_HOME "%s/%s", program->place, program->name) >=
-            PATH_MAX) {
-        return outcome_fail(OUTCOME_FAILED, "`%s` cannot be copied into the world: %s",
-                            program->file, strerror(ENAMETOOLONG));
-    }
-    run_measure(&extent, program->directory);
-    if (extent.files > RUN_FILES_MAX || extent.bytes > RUN_BYTES_MAX) {
-        progress("the directory of %s has more than %d files or %d MiB: only that file comes along",
-                 program->name, RUN_FILES_MAX, RUN_BYTES_MAX >> 20);
-        tree.filter = NULL;
-    }
-    TRY(remote_open(&remote, program->cluster, "run"));
-    enum outcome outcome = run_changes_choose(&remote, &tree);
-    outcome = outcome == OUTCOME_OK ? send_changes(program, &tree, name) : outcome;
-    outcome = outcome == OUTCOME_OK ? run_changes_record(&remote) : outcome;
-    remote_close(&remote);
-    return outcome;
-}
-
-/* --- What runs it ----------------------------------------------------------------------------- */
 
 /* Of scripts without a first line `#!`. */
 static const struct language {
@@ -124,7 +75,7 @@ int run_linux_execute(const struct run_linux *program)
         (void)outcome_fail(OUTCOME_FAILED, "run failed: no memory");
         return SHELL_FAILED;
     }
-    (void)snprintf(directory, sizeof directory, "/" RUN_LINUX_HOME "%s", program->place);
+    (void)snprintf(directory, sizeof directory, "/%s", program->place);
     (void)snprintf(path, sizeof path, "./%s", program->name);
     int count = 0;
     if (language != NULL) {

@@ -13,7 +13,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/terminal.h"
-#include "cluster-sim/command/state/defaults.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */

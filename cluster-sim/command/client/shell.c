@@ -16,8 +16,8 @@
 #include "cluster-sim/command/client/exec_input.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/terminal.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "include/boot_config.h"
 #include "objects/world/port/limits.h"
 
@@ -496,7 +496,7 @@ enum outcome shell_command(struct cluster *cluster, const struct arguments *argu
                                           .count = given ? arguments->rest_count : 2,
                                           .logs_in = !given,
                                           .decides_on_sigterm = true};
-    if (defaults_require_linux(cluster, "shell") != OUTCOME_OK) {
+    if (micropython_refuse(cluster, "shell") != OUTCOME_OK) {
         return (enum outcome)SHELL_FAILED;
     }
     const char *session = arguments_option(arguments, &shell_session_option);

@@ -15,10 +15,10 @@
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/terminal.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
@@ -196,8 +196,8 @@ static enum outcome ssh_command(struct cluster *entered, const struct arguments 
                             command_name(), command_name());
     }
     bool has_users = cluster->world_program == BOOT_WORLD_LINUX;
-    if (config && session == NULL) {
-        session = defaults_of(cluster)->ssh_config_user;
+    if (config && session == NULL && has_users) {
+        session = "root";
     }
     TRY(terminal_check_session(&session));
     if (!config) {

@@ -10,7 +10,6 @@
 #include "cluster-sim/command/rootfs/boot/first_boot.h"
 #include "cluster-sim/command/rootfs/prepare.h"
 #include "cluster-sim/command/state/cores.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/host_space.h"
 
 static const struct command_option nodes_option = {
@@ -135,8 +134,8 @@ static enum outcome choose_system(const struct arguments *arguments, struct crea
         return OUTCOME_OK;
     }
     if (!is_named || !kernel_is_foreign(kernel)) {
-        options->profile = profile_of_option(options->system);
         options->system = "small";
+        options->system_is_ready = true; /* even if a file here has that name */
     } else if (arguments->variable_count > 0 || arguments->package_count > 0 ||
                arguments_has(arguments, &create_size_option)) {
         return outcome_fail(OUTCOME_USAGE,

@@ -18,8 +18,8 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/services.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
+#include "include/boot_config.h"
 
 static volatile sig_atomic_t interrupted;
 static enum outcome started; /* DEGRADED: not all nodes were */
@@ -266,7 +266,7 @@ enum outcome start_cluster(struct cluster *cluster, unsigned timeout_s)
     if (!placement_of(cluster)->has_agents && cluster_size(cluster) > 1) {
         wait_for_images(cluster);
     }
-    if (!defaults_of(cluster)->has_prompt) {
+    if (cluster->world_program == BOOT_WORLD_LINUX) {
         progress("the world answers after %llu ms", taken_ms);
         progress("connect with: %s shell %s", command_name(), cluster->shown);
     } else {

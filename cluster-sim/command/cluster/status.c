@@ -10,7 +10,6 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
@@ -18,9 +17,12 @@
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_sizes.h"
+#include "include/boot_config.h"
 
 static const struct command_option format_option = {
     "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};
+static const struct command_option passive_option = {
+    "--passive", .help = "leave out the world's programs and services, so as not to wake it"};
 
 static struct cluster_status status;
 
@@ -42,13 +44,11 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     status_sizes_derive(cluster, &status);
     cold_marker_complete_status(&status);
     status_conditions_judge(&status);
-    if (status.world_answers && !monitor_is_here() && defaults_of(cluster)->has_prompt) {
+    if (status.world_answers && !monitor_is_here()) {
         status_world_ask(cluster, &status);
     }
-    bool may_ask =
-        !defaults_of(cluster)->has_passive_status || form == NULL || strcmp(form, "table") == 0;
-    if (cluster->world_program == BOOT_WORLD_LINUX && may_ask && status.background_alive &&
-        strcmp(status.world_state, "running") == 0) {
+    if (cluster->world_program == BOOT_WORLD_LINUX && !arguments_has(arguments, &passive_option) &&
+        status.background_alive && strcmp(status.world_state, "running") == 0) {
         system_look(status.attach_port, COMMAND_STATUS_DEADLINE_MS, &status.system);
     }
     if (json) {
@@ -70,7 +70,7 @@ const struct command cmd_status = {
     .details =
         "Also says what to do about each problem. The exit code is 3 if the cluster is degraded, "
         "and 4 if it has no quorum or is stopped. With -o prometheus it is 0 in every state.",
-    .options = {&format_option},
+    .options = {&format_option, &passive_option},
     .example = "status demo -o json",
     .looks = true,
     .with = command_status,

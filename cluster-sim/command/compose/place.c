@@ -12,6 +12,7 @@
 #include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/cluster/create_command.h"
 #include "cluster-sim/command/cluster/start.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/compose/host_tree.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/runtime.h"
@@ -20,7 +21,6 @@
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "include/boot_config.h"
 
@@ -45,7 +45,7 @@ static enum outcome take(struct cluster *cluster)
     if (monitor_is_here()) {
         return monitor_refuse(cluster);
     }
-    TRY(defaults_require_linux(cluster, "up"));
+    TRY(micropython_refuse(cluster, "up"));
     TRY(release_check_command(cluster, "up"));
     return runtime_lock(cluster);
 }

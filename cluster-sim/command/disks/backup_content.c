@@ -29,9 +29,10 @@ static enum status check_facts(const struct backup_facts *facts)
         is_text(facts->release, sizeof facts->release) && facts->world_memory_mib >= 1 &&
         facts->world_memory_mib <= COMMAND_SIZE_MIB_MAX && facts->page_count >= 1 &&
         facts->timers_fixed <= 1 && facts->time_server_port <= UINT16_MAX &&
-        facts->world_program <= UINT8_MAX && facts->protection_keys <= 1 && facts->profile <= 1 &&
-        facts->cpu_level <= 1 && facts->program_mib <= facts->world_memory_mib &&
-        facts->extra_cores < ABI_CORES_MAX && facts->is_offline <= 1 &&
+        facts->world_program <= UINT8_MAX && facts->protection_keys <= 1 &&
+        facts->python_first <= 1 && facts->cpu_level <= 1 &&
+        facts->program_mib <= facts->world_memory_mib && facts->extra_cores < ABI_CORES_MAX &&
+        facts->is_offline <= 1 &&
         retention_is_valid(retention_or(facts->retention, RETENTION_DEFAULT)) &&
         facts->owner_bytes <= BACKUP_KEY_BYTES_MAX && facts->public_bytes <= BACKUP_KEY_BYTES_MAX &&
         (facts->directory_bytes == 0 || (facts->directory_bytes > sizeof(struct backup_directory) &&

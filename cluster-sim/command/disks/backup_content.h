@@ -49,7 +49,7 @@ struct backup_facts {
     uint32_t directory_bytes; /* included in owner_bytes; 0: none */
     uint32_t world_program;   /* enum boot_world_program */
     uint32_t protection_keys; /* 0 or 1 */
-    uint32_t profile;         /* see state/defaults.h */
+    uint32_t python_first;    /* as in struct cluster */
     uint32_t cpu_level;       /* enum boot_cpu_level */
     uint32_t program_mib;     /* as in struct cluster */
     uint32_t lost_pages;      /* damaged on all disks, so zeros here */

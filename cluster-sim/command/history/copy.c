@@ -161,7 +161,7 @@ void copy_inherit_options(struct create_options *options, const struct cluster *
     options->cores = from->cores;
     options->protection_keys = from->protection_keys;
     options->cpu_level = from->cpu_level;
-    options->profile = from->profile;
+    options->python_first = from->python_first;
     options->heartbeat_ms = boot->heartbeat_ms;
     options->election_timeout_ms = boot->election_timeout_ms;
     options->timers_fixed = boot->timers_fixed != 0;
@@ -249,7 +249,8 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
 
 /* --- A copy that is only read --- */
 
-int copy_lock(const struct cluster *cluster)
+/* Wait until no other command has a copy. Returns a descriptor that holds the lock, or -1. */
+static int copy_lock(const struct cluster *cluster)
 {
     int lock = open(COPY_DIRECTORY ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {

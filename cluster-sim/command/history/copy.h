@@ -29,9 +29,6 @@ struct copy {
     unsigned extra_mib;
 };
 
-/* Wait until no other command has a copy, or moves an item through the world's Python. copy_open
- * does so itself. Returns a descriptor that holds the lock until it is closed, or -1. */
-MUST_CHECK int copy_lock(const struct cluster *cluster);
 /* Create and start it, on the next disk that has the restore point. Close it in any case. */
 MUST_CHECK enum outcome copy_open(struct copy *copy, struct cluster *cluster,
                                   const struct restore_point *point);

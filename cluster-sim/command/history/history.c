@@ -11,9 +11,9 @@
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/nodes.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
+#include "include/boot_config.h"
 
 static struct past past;
 static struct cluster_status status;
@@ -167,7 +167,7 @@ enum outcome history_find(const struct cluster *cluster, const char *what, const
 void history_begin(const struct cluster *cluster)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
-    if (!defaults_of(cluster)->takes_first_restore_point || access("isolated", F_OK) == 0) {
+    if (cluster->world_program != BOOT_WORLD_LINUX || access("isolated", F_OK) == 0) {
         return; /* the latter is the command's own, and gone soon */
     }
     status_collect(cluster, &status);

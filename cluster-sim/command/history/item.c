@@ -7,10 +7,10 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/history/copy.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/rootfs/salvage.h"
-#include "cluster-sim/command/state/defaults.h"
 
 /* *items: how many the world lists at `path`, up to 2. */
 static enum outcome list(const struct cluster *cluster, const char *path, enum status *status,
@@ -87,12 +87,7 @@ static enum outcome carry_from_disks(const struct item_transfer *transfer, bool 
     const bool is_file =
         then.mode != 0 && !S_ISDIR(then.mode) && (transfer->is_absolute || !may_be_hidden);
     *is_left = then.has_marks || (then.may_hide_objects && !is_file);
-    if (*is_left) {
-        return OUTCOME_OK;
-    }
-    const bool is_whole = S_ISDIR(then.mode) && defaults_of(transfer->now)->gets_atomically &&
-                          !is_of_system(transfer->to);
-    return is_whole ? item_carry_whole(transfer) : carry_files(transfer);
+    return *is_left ? OUTCOME_OK : carry_files(transfer);
 }
 
 static enum outcome report(const struct item_transfer *transfer, bool has_loss)
@@ -151,7 +146,7 @@ static enum outcome run_get(struct cluster *cluster, const struct arguments *arg
     }
     TRY(into_world ? take_names(arguments, from, to)
                    : transfer_name(arguments_word(arguments, 1), from));
-    TRY(into_world ? defaults_require_linux(cluster, "get --to") : OUTCOME_OK);
+    TRY(into_world ? micropython_refuse(cluster, "get --to") : OUTCOME_OK);
     TRY(history_find(cluster, "get", arguments_option(arguments, &get_at_option), &point));
     if (into_world) {
         TRY(check_free(cluster, to));

@@ -26,7 +26,5 @@ struct item_transfer {
 
 /* Call it in the directory of `then`. *is_left: the item has no objects, and nothing was done. */
 MUST_CHECK enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_left);
-/* A directory without objects, which the running Python names once it is complete. `then` is NULL. */
-MUST_CHECK enum outcome item_carry_whole(const struct item_transfer *transfer);
 
 #endif

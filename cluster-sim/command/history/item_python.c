@@ -16,11 +16,9 @@
 #include "cluster-sim/command/history/item.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/rootfs/scratch.h"
-#include "cluster-sim/command/state/defaults.h"
-#include "include/check.h"
 
 /* In both worlds, which know it by this name (objects/root/tree.py). Commands take turns by
- * copy_lock. One from another directory is not held off, so `coming` has a key: a command whose
+ * copy_open. One from another directory is not held off, so `coming` has a key: a command whose
  * Coming has been replaced fails, and does not use the other's. */
 #define SESSION "eidolon-get"
 #define COMING "coming['taken over by another get (%s)']"
@@ -110,9 +108,8 @@ static bool look_then(struct passage *passage)
     format_hex((const uint8_t *)transfer->from, strlen(transfer->from), from);
     format_hex((const uint8_t *)transfer->to, strlen(transfer->to), to);
     (void)snprintf(passage->source, sizeof passage->source,
-                   "leaving = " PAST ".Leaving('%s', '%s', %s, %s)", from, to,
-                   transfer->is_absolute ? "True" : "False",
-                   defaults_of(transfer->now)->gets_atomically ? "True" : "False");
+                   "leaving = " PAST ".Leaving('%s', '%s', %s, False)", from, to,
+                   transfer->is_absolute ? "True" : "False");
     if (run(passage, transfer->then, LOOK_S, &said) != OUTCOME_OK) {
         progress(
             "the Python of that restore point cannot export objects, so only files come: %.400s",
@@ -199,7 +196,7 @@ static enum outcome pass(struct passage *passage)
     const char *said;
     TRY(copy_turn_to(transfer->now));
     enum outcome outcome = begin_now(passage);
-    if (outcome == OUTCOME_OK && transfer->then != NULL) {
+    if (outcome == OUTCOME_OK) {
         outcome = copy_turn_to(transfer->then);
         outcome = outcome == OUTCOME_OK ? pack_then(passage) : outcome;
         TRY(copy_turn_to(transfer->now));
@@ -240,25 +237,5 @@ enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_le
     free(passage.answer);
     passage.answer = NULL;
     passage.lines = NULL;
-    return outcome;
-}
-
-enum outcome item_carry_whole(const struct item_transfer *transfer)
-{
-    static char no_objects[] = "p KF1ddC4=\n"; /* a pickle of ([], []) */
-    static struct passage passage;
-    const int lock = copy_lock(transfer->now);
-    if (lock < 0) {
-        return OUTCOME_FAILED;
-    }
-    passage.transfer = transfer;
-    passage.has_files = true;
-    text_copy(passage.from, sizeof passage.from, transfer->from);
-    passage.lines = fmemopen(no_objects, strlen(no_objects), "r");
-    CHECK(passage.lines != NULL);
-    const enum outcome outcome = pass(&passage);
-    close(lock);
-    (void)fclose(passage.lines);
-    free(passage.answer);
     return outcome;
 }

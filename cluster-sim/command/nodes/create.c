@@ -15,7 +15,6 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/state/cores.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -114,15 +113,6 @@ int create_bundles(const struct cluster *cluster)
     return error;
 }
 
-/* Once a world is born with the command's own system, the folder needs no copy of that. */
-static int settle_system(const struct create_options *options)
-{
-    if (defaults_of_profile(options->profile)->has_own_system && options->heritage != NULL) {
-        return unlink(SYSTEM_FILE) == 0 ? 0 : errno;
-    }
-    return system_file_sync();
-}
-
 /* Write all files of `cluster` below the fresh folder `building`. ECANCELED: said already why not. */
 static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets, const struct create_options *options, const char *building)
 {
@@ -163,7 +153,7 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     if (error == 0 && options->hosts.is_port_fixed != 0) {
         error = file_write(FIXED_PORT_FILE, "", 0);
     }
-    error = error == 0 && options->system != NULL ? settle_system(options) : error;
+    error = error == 0 && options->system != NULL ? system_file_sync() : error;
     error = error == 0 ? cluster_write(cluster, "cluster") : error;
     return error == 0 ? create_bundles(cluster) : error;
 }
@@ -210,7 +200,7 @@ static enum outcome build_folder(const struct create_options *options, const cha
                               .program_mib = options->program_mib,
                               .cores = options->cores,
                               .cpu_level = options->cpu_level,
-                              .profile = options->profile, .hosts = options->hosts};
+                              .python_first = options->python_first, .hosts = options->hosts};
     if (getcwd(cluster.caller, sizeof cluster.caller) == NULL) {
         strcpy(cluster.caller, "/");
     }

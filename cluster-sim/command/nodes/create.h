@@ -38,7 +38,7 @@ struct create_options {
     unsigned world_program;         /* enum boot_world_program */
     unsigned cpu_level;             /* enum boot_cpu_level */
     unsigned protection_keys;       /* as in struct cluster */
-    unsigned profile;               /* likewise */
+    unsigned python_first;          /* likewise */
     const char *system;             /* the tar of its Linux system, already checked (system_file.h); NULL: none */
     bool system_is_ready;           /* it is the small one with Python, which many clusters have */
     const char *settings;           /* that go with it (settings.h) */

@@ -17,7 +17,6 @@
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/boot_config.h"
 #include "include/check.h"
@@ -286,11 +285,9 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     }
     raise_to("--world-memory", world_mib, 0, needed);
     TRY(fit_nodes(arguments, options));
-    if (!defaults_of_profile(options->profile)->has_own_system) {
-        progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of "
-                 "%u; to change them: --world-memory, --memory, --disk",
-                 mib, *world_mib, options->memory_mib, options->disk_mib);
-    }
+    progress("a system of %u MiB: the world has %u MiB of memory, each node %u, and a disk of %u; "
+             "to change them: --world-memory, --memory, --disk",
+             mib, *world_mib, options->memory_mib, options->disk_mib);
     return OUTCOME_OK;
 }
 
@@ -353,8 +350,7 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
 {
     static char path[PATH_MAX];
     const char *named = options->system;
-    enum source source =
-        defaults_of_profile(options->profile)->has_own_system ? SOURCE_SMALL : source_of(named);
+    enum source source = options->system_is_ready ? SOURCE_SMALL : source_of(named);
     struct stretch tar;
     json_t *config = NULL;
     uint64_t bytes = 0;

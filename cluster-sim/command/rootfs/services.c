@@ -11,11 +11,11 @@
 #include "cluster-sim/command/client/screen.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/upload.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/abi.h"
@@ -110,7 +110,7 @@ enum outcome services_print_log(const struct cluster *cluster, const char *name,
                                 bool follows)
 {
     struct system_look look;
-    TRY(defaults_require_linux(cluster, "log --service"));
+    TRY(micropython_refuse(cluster, "log --service"));
     TRY(system_ask(cluster, "log", &look));
     if (!look.has_services) {
         return outcome_fail(OUTCOME_FAILED,

@@ -15,7 +15,6 @@
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/rootfs/prepare.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 
 enum { LOOK_MS = 200 };
@@ -92,8 +91,8 @@ static enum outcome send_system(const struct cluster *cluster, const char *path,
 enum outcome rootfs_upload(const struct cluster *cluster)
 {
     struct create_options own = {.directory = cluster->directory, .system = SYSTEM_FILE};
-    bool is_own = defaults_of(cluster)->has_own_system && access(SYSTEM_FILE, F_OK) != 0;
-    if (is_own) {
+    if (access(SYSTEM_FILE, F_OK) != 0 && errno == ENOENT) { /* as after `restore` */
+        progress("%s has no " SYSTEM_FILE ", so the world gets the small system", cluster->shown);
         TRY(rootfs_prepare_small(&own));
     }
     return send_system(cluster, own.system, &own);

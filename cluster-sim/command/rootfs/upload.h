@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Upload it if needed, with progress; safe to repeat after an interruption. A cluster created
- * without `--system` gets the built-in one if its directory has none. FAILED: reported. */
+/* Upload it if needed, with progress; safe to repeat after an interruption. If the directory has
+ * none, the world gets the small system. FAILED: reported. */
 MUST_CHECK enum outcome rootfs_upload(const struct cluster *cluster);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/network/node_request.h"
@@ -18,7 +19,6 @@
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/placement.h"
@@ -474,7 +474,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
                             "missing; for example: %s resize %s --size 16G",
                             command_name(), cluster->shown);
     }
-    TRY(defaults_require_linux(cluster, "resize"));
+    TRY(micropython_refuse(cluster, "resize"));
     larger = *cluster;
     TRY(plan(&larger, request));
     TRY(check_own_memory(&larger));

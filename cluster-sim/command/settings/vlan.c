@@ -7,11 +7,11 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/settings/change.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/placement.h"
 
 static struct settings_change change = {.verb = "vlan", .sets = SETS_VLAN};
@@ -31,7 +31,7 @@ static enum outcome check_node(unsigned node)
 /* A world that does not answer may be unreachable because of its present VLAN. */
 static enum outcome check_world(const struct cluster *cluster)
 {
-    TRY(defaults_require_linux(cluster, "vlan"));
+    TRY(micropython_refuse(cluster, "vlan"));
     struct system_look look;
     system_look(change.status.attach_port, COMMAND_STATUS_DEADLINE_MS, &look);
     if (look.state != SYSTEM_UNKNOWN && !look.supports_vlan) {

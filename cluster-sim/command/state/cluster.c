@@ -67,7 +67,7 @@ int cluster_write(const struct cluster *cluster, const char *path)
     if (cluster->cpu_level == BOOT_CPU_V3) {
         length += snprintf(text + length, 512 - (size_t)length, "cpu_v3 1\n");
     }
-    if (cluster->profile != 0) {
+    if (cluster->python_first != 0) {
         length += snprintf(text + length, 512 - (size_t)length, "python_first 1\n");
     }
     if (cluster->program_mib != 0) {
@@ -94,7 +94,7 @@ static bool parse_field(struct cluster *cluster, const char *key, const char *va
         {"disk_mib", offsetof(struct cluster, disk_mib), COMMAND_DISK_MIB_MAX},
         {"world_program", offsetof(struct cluster, world_program), UINT8_MAX}, /* only if it is not the first */
         {"protection_keys", offsetof(struct cluster, protection_keys), 1}, /* likewise */
-        {"python_first", offsetof(struct cluster, profile), 1},
+        {"python_first", offsetof(struct cluster, python_first), 1},
         {"cpu_v3", offsetof(struct cluster, cpu_level), BOOT_CPU_V3},
         {"program_mib", offsetof(struct cluster, program_mib), COMMAND_SIZE_MIB_MAX},
         {"cores", offsetof(struct cluster, cores), ABI_CORES_MAX},

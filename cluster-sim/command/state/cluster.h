@@ -60,7 +60,7 @@ struct cluster {
     unsigned world_program;      /* enum boot_world_program: what its worlds are born of */
     unsigned cpu_level;          /* enum boot_cpu_level */
     unsigned protection_keys;    /* 1: its nodes' processors have them, for programs in its world */
-    unsigned profile;            /* enum profile (defaults.h) */
+    unsigned python_first;       /* 1, only in stored clusters: Python programs are in /programs */
     struct hosts hosts;          /* count 0: all nodes stand on this machine */
     /* From the roster (roster_file.h); all zeros without one. Arrays begin with node 1. */
     uint64_t generation;

@@ -4,7 +4,6 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/nodes/release.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_advice.h"
@@ -215,9 +214,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
         status_print_throttled(status);
         print_linux(cluster, status);
     }
-    if (defaults_of(cluster)->has_prompt) {
-        print_ways_in(cluster, status);
-    }
+    print_ways_in(cluster, status);
     if (status->host != 0 && status->nodes[status->host].answered) {
         status_print_control(cluster, &status->nodes[status->host]);
     }

@@ -85,7 +85,7 @@ class OneNode(TestCase):
         return cluster.command("shell", "--", "python3", "-c", source, verb).splitlines()
 
     def files_bytes(self, cluster):
-        return cluster.status()["worlds"][0]["memory_files"]
+        return cluster.world()["memory_files"]
 
     def test_running_world_keeps_files_services_and_objects(self):
         cluster = self.cluster(nodes=1, system="small", world_memory=192)
@@ -168,7 +168,7 @@ class OneNode(TestCase):
             return int(wait_until(find, f"the metric {name}")[1])
         pages = metric("eidolon_world_table_used", "file_pages")
         self.assertFalse(metric("eidolon_condition", "world-full"))
-        size = cluster.status()["worlds"][0]["memory_free"] - (14 << 20)
+        size = cluster.world()["memory_free"] - (14 << 20)
         fill = f"with open('/full', 'wb') as f: f.writelines([b'x' * 4096] * {size // 4096})"
         cluster.execute(fill)
         self.assertGreaterEqual(metric("eidolon_world_table_used", "file_pages"),

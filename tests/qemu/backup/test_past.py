@@ -116,7 +116,8 @@ class Moments(Scenario):
     assertExit = lab.TestCase.assertExit
     folder = lab.TestCase.folder
 
-    def tearDown(self):
+    def setUp(self):
+        super().setUp()
         for moment in self.cluster.moments():
             self.cluster.command("history", "drop", moment["number"])
 
@@ -376,7 +377,8 @@ class PythonWorld(lab.TestCase):
 
     def test_two_directories_at_once_take_turns(self):
         cluster, gets = self.cluster(1, **SMALL), []
-        cluster.execute("for name in 'ab': root[name] = Directory(); root[name][name] = name")
+        cluster.execute("for name in 'ab': root[name] = Directory(); root[name][name] = name; "
+                        "root[name].object = [name]")
         cluster.command("history", "keep", "then")
         with open(os.path.join(cluster.directory, "moment-copy.lock"), "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
@@ -395,7 +397,7 @@ class PythonWorld(lab.TestCase):
         cluster.command("get", "a", "--at", "then", "--to", "lib/c/d")  # now it is the system's
         self.assertEqual(cluster.command("shell", "--", "cat", "/usr/moved/c/d/a"), "a")
 
-    def test_directory_that_does_not_fit_leaves_nothing(self):
+    def test_directory_that_does_not_fit_says_what_stays(self):
         cluster = self.cluster(1, **SMALL)
         cluster.execute("root.full = Directory(); root.full.first = 'small'")
         cluster.try_command("shell", "--", "sh", "-c", "cat /dev/zero >/full/large")
@@ -404,10 +406,9 @@ class PythonWorld(lab.TestCase):
         cluster.command("history", "keep", "then")
         has_booted_copy = watch_for_copy(cluster)
         self.assertExit(cluster.try_command("get", "full", "--at", "then", "--to", "again"), FAILED,
-                        "does not take")
+                        "does not take", "stay in /again; remove that")
         self.assertFalse(has_booted_copy())
-        cluster.execute("import os; assert 'again' not in root; "
-                        "assert not os.listdir('/usr/lib/eidolon/loose')")
+        self.assertNotIn("large", cluster.command("shell", "--", "ls", "/again"))
 
 
 @slow

@@ -18,7 +18,7 @@ PARTS = ("files", "programs", "own", "free")
 def memory_of(cluster):
     """`status` does not wait for a world that is busy: it tells less then."""
     def told():
-        world = cluster.status()["worlds"][0]
+        world = cluster.world()
         return world["memory_free"] is not None and world
     return wait_until(told, "the world tells of its memory")
 

@@ -22,7 +22,7 @@ class Sftp(Scenario):
             os.path.join(self.folder.name, name) for name in ("config", "source", "copy")
         )
         with open(self.config, "w") as file:
-            file.write(self.cluster.command("ssh", "--config"))
+            file.write(self.cluster.command("ssh", "main", "--config"))
         self.data = os.urandom(FILE_BYTES)
         with open(self.source, "wb") as file:
             file.write(self.data)

@@ -40,7 +40,7 @@ class Ssh(Scenario):
     def setUp(self):
         super().setUp()
         with tempfile.NamedTemporaryFile("w", delete=False) as file:
-            file.write(self.cluster.command("ssh", "--config"))
+            file.write(self.cluster.command("ssh", "main", "--config"))
         self.addCleanup(os.unlink, file.name)
         self.command = ["ssh", "-F", file.name]
 

@@ -73,7 +73,7 @@ ARGUMENTS = {
                   for option in ("--address", "--disk", "--erase")},
                "--force": "stale_hosts before_a_resize"},
     "start": {"--timeout": "lab world_that_does_not_come"},
-    "status": {"-o": "every_command reports_describe"},
+    "status": {"-o": "every_command reports_describe", "--passive": "every_command passive_status"},
     "events": {"--since": "DIR --since never => never", "-o": "every_command reports_describe"},
     "keys rotate": {"--nodes": "fleet_keys rekeying_of_nodes"},
     "admin add": {"NAME": "DIR a/b missing => a/b", "FILE": "DIR ann missing => missing"},

@@ -42,7 +42,7 @@ class CommandInput(Scenario):
     def test_what_is_piped_into_a_command_is_its_programs_input(self):
         configuration = os.path.join(self.cluster.parent, "ssh.config")
         with open(configuration, "w") as file:
-            file.write(self.cluster.command("ssh", "--config"))
+            file.write(self.cluster.command("ssh", "main", "--config"))
         sources = {
             "import sys; print(len(sys.stdin.read()))": "8\n",
             "import sys; print(sys.stdin.readline().strip())": "one\n",

@@ -106,6 +106,10 @@ class OneNode(Commands):
         self.assertIn("node 1 of 1", self.cluster.log(1))
         self.assertIn("pong hello", self.cluster.command("node", "manage", 1, "ping hello"))
 
+    def test_passive_status_leaves_out_what_only_the_world_knows(self):
+        wait_until(lambda: self.cluster.world()["system"] == "there", "the world is asked")
+        self.assertIsNone(self.listing("status", "--passive")["worlds"][0]["system"])
+
     @covers("log")
     def test_log_shows_the_output_of_a_service(self):
         self.cluster.command("put", self.write("talk.service", SERVICE),

@@ -388,7 +388,7 @@ class Services(Compose):
                                  Healthcheck=HEALTHY)
 
         def used_mib():
-            return self.app.status()["worlds"][0]["memory_files"] >> 20
+            return self.app.world()["memory_files"] >> 20
 
         services = {"web": {"image": push("web:1", "old"), "ports": ["80"]},
                     "db": {"image": push("db:1", "db")}, "gone": {"image": push("db:1", "db")}}
@@ -424,7 +424,7 @@ class Services(Compose):
                               "proxy": {"depends_on": {"web": AFTER_HEALTH}}},
                              code=FAILED, says=[*says, "proxy: not started"])
             points.append(re.findall(r" rewind \S+ (\S+)", result.stderr)[-1])
-        self.assertEqual(self.app.status()["worlds"][0]["failed_services"], ["compose-web.service"])
+        self.assertEqual(self.app.world()["failed_services"], ["compose-web.service"])
         self.assertEqual(set(points), {str(self.restore_points()[-4])})
         self.app.command("rewind", points[0], "--yes")
         self.assertEqual((page(address), self.sh("web", "cat /data/file")), ("web", "precious"))
@@ -444,7 +444,7 @@ class Services(Compose):
                                       for name, each in self.ps().items()}, "the policies")
         self.app.command("down")
         self.assertIn("is killed", self.app.command("log", "--service", "compose-deaf"))
-        self.assertEqual(self.app.status()["worlds"][0]["failed_services"], [])
+        self.assertEqual(self.app.world()["failed_services"], [])
 
     def test_an_up_that_was_cut_short_can_be_repeated(self):
         services = {"db": {"healthcheck": {"test": "test -e /ready", "start_period": "1h"}},

@@ -41,7 +41,7 @@ class Behind(Hosts):
 
     def is_named(self, number):
         """Now and then it hears no majority either, and that is said instead."""
-        result = self.client.run(lab.EIDOLON, "status", self.directory, "-o", "json")
+        result = self.client.run(lab.EIDOLON, "status", self.directory, "-o", "json", "--passive")
         node = json.loads(result.stdout)["nodes"][number - 1]
         said = "behind the world" in node["reason"] and "look at its link" in node["reason"]
         return result.returncode == lab.DEGRADED and said and node["behind_ms"] >= BEHIND_MS

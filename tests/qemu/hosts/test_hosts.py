@@ -129,7 +129,7 @@ class Hosts(lab.TestCase):
 
     def status(self):
         """As the machine that made the cluster sees it."""
-        result = self.client.run(lab.EIDOLON, "status", self.directory, "-o", "json")
+        result = self.client.run(lab.EIDOLON, "status", self.directory, "-o", "json", "--passive")
         return json.loads(result.stdout)
 
     def wait_with_agents(self, condition, what):

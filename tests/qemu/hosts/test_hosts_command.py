@@ -28,7 +28,7 @@ class OnHosts(HostsOfTest):
         return result.stdout
 
     def status(self):
-        return json.loads(self.eidolon("status", self.directory, "-o", "json").stdout)
+        return json.loads(self.eidolon("status", self.directory, "-o", "json", "--passive").stdout)
 
     def wait_state(self, state):
         return wait_until(lambda: self.status()["state"] == state, f"the cluster is {state}", 60)

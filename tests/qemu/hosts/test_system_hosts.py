@@ -26,7 +26,7 @@ class SystemOnHosts(test_hosts.Hosts):
         self.assertExit(self.command("start"), lab.OK)
         said = self.command("shell", "--", "/bin/sh", "-c", "cat; exit 3", input="by ssh\n")
         self.assertEqual((said.stdout, said.returncode), ("by ssh\n", 3), said.stderr)
-        self.assertEqual(self.status()["worlds"][0]["system"], "there")
+        self.assertIn("\nshell: ", self.command("status").stdout)
         self.assertExit(self.command("resize", "--world-memory", 200), lab.OK)  # on blank disks
         said = self.command("shell", "--", "cat", "/proc/meminfo")
         self.assertRegex(said.stdout, r"MemTotal: +1[6-9]\d{4} kB")

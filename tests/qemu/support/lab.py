@@ -190,8 +190,13 @@ class Cluster:
     # State
 
     def status(self):
-        result = self.try_command("status", "-o", "json")
-        return json.loads(result.stdout)
+        """It only observes: the world is not woken. An earlier release's command decides that."""
+        options = ["--passive"] if self.program == EIDOLON else []
+        return json.loads(self.try_command("status", "-o", "json", *options).stdout)
+
+    def world(self):
+        """The world's status, with what only the world knows: its memory, programs and services."""
+        return json.loads(self.try_command("status", "-o", "json").stdout)["worlds"][0]
 
     def node(self, number):
         return self.status()["nodes"][number - 1]
@@ -232,8 +237,7 @@ class Cluster:
             full = len(worlds) == len(nodes)
             epochs = {(world["epoch"], world["committed"]) for world in worlds}
             return worlds if full and len(epochs) == 1 and worlds[0]["epoch"] == worlds[0]["committed"] else None
-        # `status` causes epochs, and followers learn of the last commit by a heartbeat, which
-        # must fit in the pause.
+        # Followers learn of the last commit by a heartbeat, which must fit in the pause.
         worlds = wait_until(same_epoch, "all nodes hold the same epoch", deadline_s, pause_s=0.3)
         digests = {world["digest"] for world in worlds}
         if len(digests) != 1:

@@ -115,7 +115,7 @@ class WatchedCluster(Cluster):
     def pids(self):
         """Process ids of the QEMUs, by node; empty if status cannot be had."""
         try:
-            return {node["id"]: node["pid"] for node in json.loads(self.try_command("status", "-o", "json").stdout)["nodes"] if node["pid"]}
+            return {node["id"]: node["pid"] for node in json.loads(self.try_command("status", "-o", "json", "--passive").stdout)["nodes"] if node["pid"]}
         except (ValueError, KeyError):
             return {}
 

@@ -131,7 +131,7 @@ class Runs(Helpers):
         self.assertEqual(eidolon("create", other, "--nodes", 1).returncode, OK)
         result = self.cluster.try_command("run", program)
         self.assertEqual(("its data\n", ""), (result.stdout, result.stderr))
-        self.assertNotIn("machines", self.cluster.execute("ls(root.programs)"))
+        self.assertNotIn("machines", self.cluster.command("shell", "--", "ls", "-R", "/srv"))
 
     def test_output_arguments_and_exit_status(self):
         program = self.write(
@@ -144,7 +144,7 @@ class Runs(Helpers):
             self.assertEqual(
                 result.stdout, f"own ['{status}', \"it's\", '--watch']\n", result.stderr
             )
-            self.assertEqual(result.returncode, 1 if status else 0)
+            self.assertEqual(result.returncode, status)
         failing = self.cluster.try_command("run", self.write("bad.py", "\n1 / 0\n"))
         self.assertEqual(failing.returncode, FAILED)
         self.assertIn('bad.py", line 2', failing.stdout + failing.stderr)

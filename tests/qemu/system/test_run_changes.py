@@ -21,10 +21,10 @@ print(%r, *orders)
 class Changes:
     """For a lab.TestCase. Each test has a directory of its own in one world."""
 
-    OPTIONS = {}
-
     def setUp(self):
-        self.world = self.cluster(nodes=1, **self.OPTIONS)
+        self.world = self.cluster(nodes=1)
+        with open(f"{self.world.directory}/cluster", "a") as file:
+            file.write(self.STORED_LINES)
 
     def shop(self):
         """Runs it once."""
@@ -92,13 +92,15 @@ class Changes:
 
 
 @slow
-class WithoutSystem(lab.Shared, Changes, lab.TestCase):
-    HOME = "/programs"
+class PythonFirst(lab.Shared, Changes, lab.TestCase):
+    """Applications of a cluster that was stored with this line keep their directories."""
+
+    STORED_LINES, HOME = "python_first 1\n", "/programs"
 
 
 @slow
 class SmallSystem(lab.Shared, Changes, lab.TestCase):
-    OPTIONS, HOME = {"system": "small"}, "/srv/programs"
+    STORED_LINES, HOME = "", "/srv/programs"
 
     def test_without_a_record_data_stays_and_source_is_replaced(self):
         self.shop()
@@ -115,6 +117,13 @@ class SmallSystem(lab.Shared, Changes, lab.TestCase):
         for name in names:
             self.write(name, "workstation")
         self.assertExit(self.try_run(), OK, *(f"{name} differs" for name in names))
+
+    def test_large_directory_brings_only_a_python_programs_modules(self):
+        self.shop()
+        self.write("large", "x" * (17 << 20))
+        self.write("helper.py", "")
+        self.assertExit(self.try_run(), OK, "only its Python files")
+        self.assertEqual(self.shell(f"ls {self.there}").split(), ["data", "helper.py", "main.py"])
 
     def test_directory_replaces_no_file_of_the_program(self):
         self.shop()

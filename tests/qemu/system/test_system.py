@@ -68,7 +68,7 @@ class System(TestCase):
         self.assertEqual(said.stdout, "42\n")
         self.assertEqual(cluster.command("exec", "1 + 1"), "2\n")
         self.assertIn("shell: ", cluster.command("status"))
-        self.assertEqual(cluster.status()["worlds"][0]["system"], "there")
+        self.assertEqual(cluster.world()["system"], "there")
 
         place = self.folder()
         with open(os.path.join(place, "told.py"), "w") as file:

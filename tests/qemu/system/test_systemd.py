@@ -62,7 +62,7 @@ class Systemd(lab.TestCase):
         return self.sh("systemctl show -P MainPID nginx")
 
     def failed(self):
-        return self.debian.status()["worlds"][0]["failed_services"]
+        return self.debian.world()["failed_services"]
 
     def test_a_compose_service_runs_beside_a_package_of_its_name_and_port(self):
         project = Project(self.folder())

@@ -6,10 +6,10 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/fleet/keys/invitation.h"
 #include "cluster-sim/command/fleet/keys/rotate.h"
 #include "cluster-sim/command/nodes/roster/client.h"
-#include "cluster-sim/command/state/defaults.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/rekey.h"
@@ -61,7 +61,7 @@ static enum outcome check_name(const char *name)
 static enum outcome check_world(const struct cluster *cluster, const char *verb, bool must_answer)
 {
     struct system_look *look = &status.system;
-    TRY(defaults_require_linux(cluster, verb));
+    TRY(micropython_refuse(cluster, verb));
     system_look(status.attach_port, COMMAND_MANAGEMENT_DEADLINE_MS, look);
     if (look->state == SYSTEM_UNKNOWN && must_answer) {
         return outcome_fail(OUTCOME_FAILED,

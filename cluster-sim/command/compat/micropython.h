@@ -1,0 +1,12 @@
+/* Stored worlds with MicroPython. They still run, but have no Linux layer and no live update. */
+#ifndef EIDOLON_COMMAND_COMPAT_MICROPYTHON_H
+#define EIDOLON_COMMAND_COMPAT_MICROPYTHON_H
+
+#include "cluster-sim/command/state/cluster.h"
+
+#define MICROPYTHON_ADVICE "to migrate it, run `world renew` of release 0.17.0; see CHANGELOG.md"
+
+/* For a command `what` that needs a Linux world. FAILED, reported: the world has MicroPython. */
+MUST_CHECK enum outcome micropython_refuse(const struct cluster *cluster, const char *what);
+
+#endif
