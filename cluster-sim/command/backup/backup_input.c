@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/backup/compat/old_backups.h"
 #include "cluster-sim/command/backup/passphrase.h"
 #include "cluster-sim/command/backup/repository/packs.h"
 #include "cluster-sim/command/base/file.h"
@@ -87,7 +88,7 @@ static enum outcome open_file(struct backup_input *input)
     enum outcome outcome = backup_get_passphrase(input->passphrase_file, false, passphrase);
     if (outcome == OUTCOME_OK) {
         outcome = backup_input_refuse(
-            input, passphrase_open(&input->reader, input->descriptor, &header, passphrase));
+            input, old_backups_open(&input->reader, input->descriptor, &header, passphrase));
     }
     explicit_bzero(passphrase, sizeof passphrase);
     TRY(outcome);

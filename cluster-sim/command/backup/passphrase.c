@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
@@ -44,7 +43,7 @@ static int read_line(int descriptor, bool is_new, char line[ENCRYPTED_PASSPHRASE
     if (is_new && (strncmp(line, "\xff\xfe", 2) == 0 || strncmp(line, "\xfe\xff", 2) == 0)) {
         return EILSEQ;
     }
-    /* Release 0.2 accepted the mark alone as a passphrase. */
+    /* The mark alone may open a backup (compat/old_backups.h). */
     return bytes == 0 && (is_new || !had_mark) ? ENODATA : 0;
 }
 
@@ -157,18 +156,4 @@ enum outcome passphrase_get(const char *file, bool twice,
     }
     explicit_bzero(again, sizeof again);
     return outcome;
-}
-
-enum status passphrase_open(struct encrypted_reader **out, int descriptor,
-                            const struct encrypted_header *header, const char *passphrase)
-{
-    char marked[MARK_BYTES + ENCRYPTED_PASSPHRASE_BYTES_MAX];
-    enum status status = encrypted_reader_open(out, descriptor, header, passphrase);
-    if (status != STATUS_REFUSED) {
-        return status;
-    }
-    (void)snprintf(marked, sizeof marked, MARK "%s", passphrase);
-    status = encrypted_reader_open(out, descriptor, header, marked);
-    explicit_bzero(marked, sizeof marked);
-    return status;
 }

@@ -13,10 +13,4 @@
 MUST_CHECK enum outcome passphrase_get(const char *file, bool twice,
                                        char passphrase[ENCRYPTED_PASSPHRASE_BYTES_MAX]);
 
-/* As encrypted_reader_open, for a descriptor at the start of its file. Also opens a backup that
- * release 0.2 encrypted with a byte order mark before this passphrase. */
-MUST_CHECK enum status passphrase_open(struct encrypted_reader **out, int descriptor,
-                                       const struct encrypted_header *header,
-                                       const char *passphrase);
-
 #endif

@@ -9,4 +9,8 @@
 /* For a command `what` that needs a Linux world. FAILED, reported: the world has MicroPython. */
 MUST_CHECK enum outcome micropython_refuse(const struct cluster *cluster, const char *what);
 
+/* Did release 0.1 create the MicroPython world behind this port of 127.0.0.1? One that says nothing
+ * in time is taken for a later one: it may be why the user rewinds. */
+bool micropython_is_of_first_release(unsigned port);
+
 #endif

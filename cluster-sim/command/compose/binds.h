@@ -5,8 +5,7 @@
  *
  *   [{path, source, is_file, is_old}]
  *
- * `path` is absolute, and `source` is in the store. `is_old`: a release before 0.9.0 copied it. Those
- * kept no list, so their binds are found by their names and by the mounts of the services. */
+ * `path` is absolute, and `source` is in the store. For `is_old`, see compat/old_binds.h. */
 #ifndef EIDOLON_COMMAND_COMPOSE_BINDS_H
 #define EIDOLON_COMMAND_COMPOSE_BINDS_H
 

@@ -6,6 +6,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
+#include "cluster-sim/command/compose/compat/old_binds.h"
 #include "cluster-sim/command/compose/host_tree.h"
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/runtime.h"
@@ -83,19 +84,8 @@ static enum outcome read_record(struct edits *edits, const char *path)
     return OUTCOME_OK;
 }
 
-static bool is_named_by(const struct edits *edits, const json_t *bind,
-                        const uint8_t hash[COMPOSE_KEY_BYTES])
-{
-    char digits[2 * COMPOSE_KEY_BYTES + 1], source[COMPOSE_SOURCE_BYTES];
-    const char *directory = member_text(edits->plan->project, "directory");
-    format_hex(hash, COMPOSE_KEY_BYTES, digits);
-    plan_name_source(source, "binds", host_path_portable(directory, member_text(bind, "path")),
-                     digits, "");
-    return member_is(bind, "source", source);
-}
-
-/* Earlier releases kept no record, but named a file by the hash of what they copied. That shows
- * whether the workstation's file, or else the world's, is still the same. */
+/* Without a record, a file's name may show whether the workstation's file, or else the world's, is
+ * still what was copied. */
 static enum outcome recover_record(struct edits *edits, const json_t *bind)
 {
     uint8_t hash[COMPOSE_KEY_BYTES];
@@ -104,7 +94,7 @@ static enum outcome recover_record(struct edits *edits, const json_t *bind)
     if (stat(edits->real, &facts) != 0 || host_tree_hash(edits->real, hash) != NULL) {
         return OUTCOME_OK;
     }
-    if (is_named_by(edits, bind, hash)) {
+    if (old_binds_is_named_by(edits->plan, bind, hash)) {
         json_object_update(edits->before, edits->now);
         return OUTCOME_OK;
     }
@@ -113,8 +103,8 @@ static enum outcome recover_record(struct edits *edits, const json_t *bind)
         return OUTCOME_FAILED;
     }
     facts.st_size = (off_t)content.bytes;
-    const bool is_unchanged =
-        host_file_hash(content.file, &facts, hash) == NULL && is_named_by(edits, bind, hash);
+    const bool is_unchanged = host_file_hash(content.file, &facts, hash) == NULL &&
+                              old_binds_is_named_by(edits->plan, bind, hash);
     char *text = take_content(content);
     if (is_unchanged) {
         json_object_set_new(

@@ -5,6 +5,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose/binds.h"
+#include "cluster-sim/command/compose/compat/old_binds.h"
 #include "cluster-sim/command/compose/copies.h"
 #include "cluster-sim/command/compose/host_tree.h"
 #include "include/container_store.h"
@@ -120,21 +121,6 @@ static bool is_stored_apart(const json_t *inner, const json_t *outer)
            strlen(top) > strlen(path) && host_path_is_within(member_text(inner, "source"), top);
 }
 
-/* An earlier release made two files of such a path, and services may have written to both. */
-static bool stays_apart(const json_t *inner, const json_t *outer)
-{
-    const json_t *bind = json_object_get(inner, "bind");
-    if (!member_flag(bind, "is_file") || !member_flag(bind, "is_old") ||
-        !member_flag(json_object_get(outer, "bind"), "is_old")) {
-        return false;
-    }
-    progress("%s: %s", member_text(inner, "at"),
-             fault("%.300s stays a file of its own, apart from its writable directory, as an "
-                   "earlier release made it",
-                   member_text(inner, "source")));
-    return true;
-}
-
 /* A directory shows what any service writes below it. */
 static const char *add_nested(struct plan *plan, struct plan_service *service, const json_t *outer)
 {
@@ -144,7 +130,7 @@ static const char *add_nested(struct plan *plan, struct plan_service *service, c
         for (size_t i = 0;
              wrong == NULL && (inner = member_item(plan->services[at].file, "mounts", i)) != NULL;
              i++) {
-            if (!is_stored_apart(inner, outer) || stays_apart(inner, outer)) {
+            if (!is_stored_apart(inner, outer) || old_binds_keeps_apart(inner, outer)) {
                 continue;
             }
             const char *below = member_text(inner, "source") + strlen(member_text(outer, "source"));

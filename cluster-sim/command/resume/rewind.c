@@ -1,14 +1,13 @@
 /* `eidolon rewind`: after asking, atomically rolls the world back to a restore point on all nodes,
  * even if it is stopped or hangs. Every failure is reported. */
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/history/objects/relay.h"
@@ -20,31 +19,6 @@
 
 static struct cluster_status status;
 static struct background_call call;
-
-/* Such a world refuses the first line of `put` as a session's name. One that says nothing in time is
- * taken for a later one: it may be why the user is here. */
-static bool is_of_first_release(const struct cluster *cluster)
-{
-    static const char first[] = "exec /files 1\n";
-    char heard[512] = "";
-    size_t bytes = 0;
-    uint64_t deadline_ms = clock_ms() + COMMAND_STATUS_DEADLINE_MS;
-    if (cluster->world_program == BOOT_WORLD_LINUX || strcmp(status.world_state, "running") != 0) {
-        return false;
-    }
-    int world = local_connect((uint16_t)status.attach_port);
-    if (world < 0) {
-        return false;
-    }
-    ssize_t got = write(world, first, sizeof first - 1);
-    while (got > 0 && strstr(heard, "files 1\n") == NULL && strstr(heard, "\nx ") == NULL &&
-           descriptor_wait(world, POLLIN, deadline_ms)) {
-        got = read(world, heard + bytes, sizeof heard - 1 - bytes);
-        bytes += got > 0 ? (size_t)got : 0;
-    }
-    close(world);
-    return strstr(heard, "session's name") != NULL;
-}
 
 /* The leader cannot read enough of it to keep an undo point. */
 static bool discards_present(void)
@@ -120,7 +94,8 @@ static enum outcome rewind_command(struct cluster *cluster, const struct argumen
     struct restore_point point = {.number = 0};
     TRY(history_find(cluster, "rewind", arguments_word(arguments, 1), &point));
     TRY(nodes_await_leader(cluster, "rewind", &status));
-    if (is_of_first_release(cluster)) {
+    if (cluster->world_program != BOOT_WORLD_LINUX && strcmp(status.world_state, "running") == 0 &&
+        micropython_is_of_first_release(status.attach_port)) {
         return outcome_fail(
             OUTCOME_FAILED,
             "rewind refused: this world was created by release 0.1 and would resume with its old "

@@ -9,6 +9,8 @@
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
 #include "cluster-sim/command/backup/passphrase.c"
+/* NOLINTNEXTLINE(bugprone-suspicious-include): likewise */
+#include "cluster-sim/command/backup/compat/old_backups.c"
 
 #include <sys/mman.h>
 
@@ -56,7 +58,7 @@ static enum outcome get(const char *content, size_t bytes, bool is_new)
 static enum status open_backup(const char *sealed_with)
 {
     int file = file_of(sealed_with, strlen(sealed_with));
-    enum status status = passphrase_open(NULL, file, NULL, passphrase);
+    enum status status = old_backups_open(NULL, file, NULL, passphrase);
     close(file);
     return status;
 }
@@ -68,7 +70,7 @@ static void test_passphrase_saved_on_windows_is_as_typed(void **state)
     assert_string_equal(passphrase, "two words");
 }
 
-static void test_passphrase_opens_backups_with_and_without_the_mark(void **state)
+static void test_old_backups_opens_backups_with_and_without_the_mark(void **state)
 {
     (void)state;
     assert_int_equal(GET("two words\n", false), OUTCOME_OK);
@@ -96,7 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_passphrase_saved_on_windows_is_as_typed),
-        cmocka_unit_test(test_passphrase_opens_backups_with_and_without_the_mark),
+        cmocka_unit_test(test_old_backups_opens_backups_with_and_without_the_mark),
         cmocka_unit_test(test_passphrase_of_the_mark_alone_only_opens),
         cmocka_unit_test(test_passphrase_in_utf16_is_refused),
     };

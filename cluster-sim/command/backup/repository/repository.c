@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/backup/compat/old_backups.h"
 #include "cluster-sim/command/backup/repository/catalog.h"
 #include "cluster-sim/command/backup/repository/packs.h"
 #include "cluster-sim/command/base/file.h"
@@ -44,7 +45,7 @@ static bool has_entry(const char *directory, const char *name)
 static int is_key_file(const struct dirent *entry)
 {
     const char *name = entry->d_name;
-    return strcmp(name, "key") == 0 ||
+    return strcmp(name, OLD_BACKUPS_KEY_FILE) == 0 ||
            (strncmp(name, "key-", 4) == 0 && strspn(name + 4, "0123456789abcdef") == 16 &&
             name[20] == 0);
 }
