@@ -178,8 +178,25 @@ void history_begin(const struct cluster *cluster)
     }
 }
 
-static void note_upgrade_undo(const struct cluster *cluster, unsigned number)
+unsigned history_keep_undo(const struct cluster *cluster, const char *what)
 {
+    unsigned number = 0;
+    const enum status result = nodes_keep_undo(cluster, &call, &number);
+    if (result == STATUS_OK) {
+        progress("the world as it is now is kept as restore point %u", number);
+        return number;
+    }
+    progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,
+             nodes_reason(&call));
+    return 0;
+}
+
+void history_keep_upgrade_undo(const struct cluster *cluster)
+{
+    const unsigned number = history_keep_undo(cluster, "upgrade");
+    if (number == 0) {
+        return;
+    }
     FILE *file = fopen(UPGRADE_POINTS_FILE, "ae");
     const bool is_written = file != NULL && fprintf(file, "%u\n", number) > 0;
     if (file == NULL || fclose(file) != 0 || !is_written) {
@@ -200,22 +217,6 @@ bool history_is_upgrade_undo(uint64_t number)
     }
     (void)fclose(file);
     return noted == number;
-}
-
-unsigned history_keep_undo(const struct cluster *cluster, const char *what)
-{
-    unsigned number = 0;
-    const enum status result = nodes_keep_undo(cluster, &call, &number);
-    if (result == STATUS_OK) {
-        progress("the world as it is now is kept as restore point %u", number);
-        if (strcmp(what, "upgrade") == 0) {
-            note_upgrade_undo(cluster, number);
-        }
-        return number;
-    }
-    progress("no restore point is kept before this %s, so `rewind` cannot undo it: %s", what,
-             nodes_reason(&call));
-    return 0;
 }
 
 static enum outcome history_keep(struct cluster *cluster, const struct arguments *arguments)

@@ -13,8 +13,8 @@ void history_begin(const struct cluster *cluster);
  * its number, or prints why there is none and returns 0. */
 unsigned history_keep_undo(const struct cluster *cluster, const char *what);
 
-/* Has history_keep_undo created this one for "upgrade", from this directory? The nodes know only
- * that it is an undo point. */
+/* The same before an upgrade. The nodes know only that it is an undo point, so DIR notes it. */
+void history_keep_upgrade_undo(const struct cluster *cluster);
 bool history_is_upgrade_undo(uint64_t number);
 
 /* Find the restore point that `text` selects (past_find), for the command `what`. USAGE: invalid

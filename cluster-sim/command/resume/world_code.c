@@ -18,17 +18,6 @@
 
 static struct cluster_status status;
 
-/* Without this release's files, which only go with its Linux layer. */
-static enum outcome update_linux_layer(const struct cluster *cluster)
-{
-    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES];
-    TRY(system_request(cluster, WHAT, "renew\n", line, refusal));
-    if (refusal[0] != 0) {
-        progress("the world keeps its own code: %s", refusal);
-    }
-    return OUTCOME_OK;
-}
-
 /* Updates code of age `from` or older. `has_copy`: this state is stored elsewhere, too. */
 static enum outcome update(const struct cluster *cluster, enum system_age from, bool has_copy)
 {
@@ -41,7 +30,9 @@ static enum outcome update(const struct cluster *cluster, enum system_age from, 
     }
     status_collect(cluster, &status);
     if (services_is_paused_copy() || strcmp(status.nodes[status.host].release, RELEASE_TEXT) != 0) {
-        TRY(age == SYSTEM_OLDER ? update_linux_layer(cluster) : OUTCOME_OK);
+        /* Without this release's files, which only go with its Linux layer. */
+        enum upgrade_result result;
+        TRY(age == SYSTEM_OLDER ? upgrade_linux_layer(cluster, stderr, &result) : OUTCOME_OK);
         TRY(system_ask(cluster, WHAT, &look));
         system_look_warn(cluster, &look);
     } else {

@@ -276,7 +276,7 @@ static enum outcome change_nodes(struct rolling *change)
     TRY(upgrade_restart_background(cluster));
     const bool has_work = rolling_next(change) != 0;
     if (has_work && status.leader != 0) {
-        (void)history_keep_undo(cluster, "upgrade");
+        history_keep_upgrade_undo(cluster);
     } else if (has_work) {
         progress("no restore point is kept before this upgrade: no node leads");
     }

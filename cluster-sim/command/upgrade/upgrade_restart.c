@@ -94,7 +94,7 @@ enum outcome upgrade_restart_nodes(const struct rolling *change)
                  "release");
     }
     if (change->status->leader != 0) {
-        (void)history_keep_undo(cluster, "upgrade");
+        history_keep_upgrade_undo(cluster);
     }
     TRY(operation_step(cluster, change->verb, change->options));
     const enum outcome outcome = restart(change);

@@ -15,10 +15,24 @@
 
 enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
 
+enum outcome upgrade_linux_layer(const struct cluster *cluster, FILE *report,
+                                 enum upgrade_result *result)
+{
+    char line[REMOTE_LINE_BYTES_MAX], refusal[SYSTEM_SENTENCE_BYTES];
+    TRY(system_request(cluster, "live update", "renew\n", line, refusal));
+    if (refusal[0] != 0) {
+        fprintf(report, "the world keeps its own code, not this release's: %s\n", refusal);
+        *result = UPGRADE_REFUSED;
+    } else {
+        *result = strcmp(line, "x 0") == 0 ? UPGRADE_DONE : UPGRADE_NOT_NEEDED;
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_status *status)
 {
-    char line[REMOTE_LINE_BYTES_MAX], sentence[SYSTEM_SENTENCE_BYTES];
     struct system_look look;
+    enum upgrade_result result;
     if (strcmp(status->world_state, "stopped") == 0 || world_is_unresponsive(cluster)) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "the world is stopped or does not answer, so it keeps its own code; to "
@@ -26,10 +40,8 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
                             "upgrade again",
                             command_name(), cluster->shown);
     }
-    TRY(system_request(cluster, "upgrade", "renew\n", line, sentence));
-    if (sentence[0] != 0) {
-        printf("the world keeps its own code, not this release's: %s\n", sentence);
-    } else if (strcmp(line, "x 0") == 0) {
+    TRY(upgrade_linux_layer(cluster, stdout, &result));
+    if (result == UPGRADE_DONE) {
         printf("the world runs this release's code, too; its programs kept running\n");
     }
     TRY(system_ask(cluster, "upgrade", &look));
@@ -47,7 +59,7 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
                  needed_mib, command_name(), cluster->shown);
     }
     struct python_files files = {.is_current = true};
-    if (look.python >= PYTHON_THERE && sentence[0] == 0) {
+    if (look.python >= PYTHON_THERE && result != UPGRADE_REFUSED) {
         TRY(python_files_look(cluster, "upgrade", &files));
     }
     if (!files.is_current) {
