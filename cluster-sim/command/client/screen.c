@@ -75,19 +75,13 @@ static enum outcome forward_vnc(const struct cluster *cluster, const char *user)
     char line[FORWARD_LINE_BYTES];
     unsigned port;
     text_copy(rule.screen, sizeof rule.screen, user);
-    enum status status = background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "%s",
-                                            forward_rule_format(&rule, line));
-    if (status == STATUS_OK && sscanf(call.text, "port %u", &port) == 1) {
-        printf("127.0.0.1:%u\n", port);
-        return OUTCOME_OK;
+    TRY(background_ask(cluster, &call, "screen --vnc", forward_rule_format(&rule, line)));
+    if (sscanf(call.text, "port %u", &port) != 1) {
+        return outcome_fail(OUTCOME_FAILED, "the background process of %s opens no port",
+                            cluster->shown);
     }
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        return background_report(cluster, &call, "screen --vnc", status);
-    }
-    return outcome_fail(OUTCOME_FAILED,
-                        "the background process of %s is of an older release, which cannot forward "
-                        "a screen; `%s stop %s` and `start` replace it",
-                        cluster->shown, command_name(), cluster->shown);
+    printf("127.0.0.1:%u\n", port);
+    return OUTCOME_OK;
 }
 
 static enum outcome screen_command(struct cluster *cluster, const struct arguments *arguments)

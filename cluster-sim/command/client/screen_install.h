@@ -4,8 +4,8 @@
 
 #include "cluster-sim/command/state/cluster.h"
 
-/* Install or update the package, and the desktop's page, which has no viewer in a world of an
- * earlier release. `user`: a valid name for the default user, or "". FAILED: reported. */
+/* Install or update the package, and the desktop's page with its viewer. `user`: a valid name for
+ * the default user, or "". FAILED: reported. */
 MUST_CHECK enum outcome screen_install(const struct cluster *cluster, const char *user);
 
 #endif

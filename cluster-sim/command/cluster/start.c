@@ -172,8 +172,7 @@ static enum outcome wait_for_world(struct cluster *cluster, unsigned host_port, 
     int descriptor = -1;
     uint64_t attempt_deadline_ms = 0;
     enum outcome outcome = OUTCOME_OK;
-    /* Who says nothing is answered only after a pause. Older worlds would take any line for
-     * Python. */
+    /* Who says nothing is answered only after a pause. MicroPython would execute any line. */
     const char *question = cluster->world_program == BOOT_WORLD_LINUX ? "system 0\n" : "";
     while (!terminal_answers(question, host_port, &descriptor, &attempt_deadline_ms)) {
         if (interrupted) {

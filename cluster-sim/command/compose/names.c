@@ -35,24 +35,16 @@ enum outcome compose_names_plan(struct plan *plan)
                 "no address is left for this service: remove old ones in an update of their own");
         }
     }
-    return compose_networks_plan(plan);
+    compose_networks_plan(plan);
+    return OUTCOME_OK;
 }
 
-static void write_aliases(FILE *hosts, const char *address, const json_t *owner)
-{
-    const json_t *alias;
-    for (size_t at = 0; (alias = member_item(owner, "aliases", at)) != NULL; at++) {
-        fprintf(hosts, "%s\t%s\n", address, json_string_value(alias));
-    }
-}
-
-/* A line for each name: musl cuts long lines. The first is the canonical name. */
-static void write_service(FILE *hosts, const struct plan *plan, const struct plan_service *service)
+/* The first name is the canonical one. */
+static void write_service(FILE *hosts, const struct plan_service *service)
 {
     char address[sizeof BRIDGE_PREFIX_TEXT "255"] = "127.0.1.1";
     const char *own = member_text_or(service->file, "hostname", service->name),
-               *domain = member_text(service->file, "domainname"), *key;
-    json_t *network;
+               *domain = member_text(service->file, "domainname");
     if (service->host != 0) {
         (void)snprintf(address, sizeof address, BRIDGE_PREFIX_TEXT "%u", (uint8_t)service->host);
     }
@@ -61,16 +53,6 @@ static void write_service(FILE *hosts, const struct plan *plan, const struct pla
         fprintf(hosts, "%s.%s ", own, domain);
     }
     fprintf(hosts, "%s\n", own);
-    if (!member_flag(plan->world, "lacks_networks")) {
-        return;
-    }
-    if (strcmp(own, service->name) != 0) {
-        fprintf(hosts, "%s\t%s\n", address, service->name);
-    }
-    write_aliases(hosts, address, service->file);
-    json_object_foreach (json_object_get(service->file, "networks"), key, network) {
-        write_aliases(hosts, address, network);
-    }
 }
 
 /* `host-gateway` is this machine where the world can reach that, and otherwise the world. */
@@ -89,28 +71,10 @@ static void write_extra(FILE *hosts, const struct plan *plan, const json_t *extr
 
 void compose_names_write(FILE *hosts, const struct plan *plan, const struct plan_service *service)
 {
-    const char *name;
     json_t *item;
     fputs("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n", hosts);
     for (size_t at = 0; (item = member_item(service->file, "extra_hosts", at)) != NULL; at++) {
         write_extra(hosts, plan, item);
     }
-    write_service(hosts, plan, service);
-    if (!member_flag(plan->world, "lacks_networks") || service->host == 0) {
-        return;
-    }
-    for (size_t at = 0; at < plan->count; at++) {
-        if (&plan->services[at] != service && plan->services[at].host != 0) {
-            write_service(hosts, plan, &plan->services[at]);
-        }
-    }
-    json_object_foreach (json_object_get(plan->world, "services"), name, item) {
-        if (plan_spares(plan, name) && member_number(item, "host") != 0) {
-            const struct plan_service spared = {
-                .name = name,
-                .file = json_object_get(json_object_get(plan->project, "services"), name),
-                .host = (uint8_t)member_number(item, "host")};
-            write_service(hosts, plan, &spared);
-        }
-    }
+    write_service(hosts, service);
 }

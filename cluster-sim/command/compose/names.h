@@ -8,7 +8,7 @@
 
 /* Sets each service's `now` and `host`. One that the world has keeps its address. FAILED: reported. */
 MUST_CHECK enum outcome compose_names_plan(struct plan *plan);
-/* Its /etc/hosts. Other services are in it only if the world is too old for a DNS server. */
+/* Its /etc/hosts. Other services are left to its DNS server. */
 void compose_names_write(FILE *hosts, const struct plan *plan, const struct plan_service *service);
 
 #endif

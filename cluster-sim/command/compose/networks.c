@@ -1,7 +1,5 @@
 #include "cluster-sim/command/compose/networks.h"
 
-#include <linux/capability.h>
-
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/compose/file/array.h"
 #include "cluster-sim/command/state/placement.h"
@@ -32,49 +30,14 @@ static bool is_internal(const struct plan *plan, const json_t *service)
 
 /* --- Planning --- */
 
-static bool are_separated(const json_t *one, const json_t *other)
+void compose_networks_plan(const struct plan *plan)
 {
-    json_t *own = json_object_get(one, "networks"), *its = json_object_get(other, "networks");
-    json_t *entry;
-    const char *key;
-    json_object_foreach (own, key, entry) {
-        if (json_object_get(its, key) != NULL) {
-            return false;
-        }
-    }
-    return json_object_size(own) > 0 && json_object_size(its) > 0;
-}
-
-static bool needs_isolation(const struct plan *plan, const json_t *service)
-{
-    const char *name;
-    json_t *other;
-    json_object_foreach (json_object_get(plan->project, "services"), name, other) {
-        if (are_separated(service, other)) {
-            return true;
-        }
-    }
-    return is_internal(plan, service);
-}
-
-enum outcome compose_networks_plan(const struct plan *plan)
-{
-    const bool is_old = member_flag(plan->world, "lacks_networks");
     const char *cluster = cluster_size(plan->cluster) > 0 ? plan->cluster->shown : "DIR";
     for (const struct plan_service *service = plan->services;
          service < plan->services + plan->count; service++) {
         const char *at = member_text(service->file, "at");
         json_t *ports = json_object_get(service->file, "ports");
-        if (is_old && (member_number(service->file, "capabilities") & 1 << CAP_NET_ADMIN) != 0) {
-            return plan_refuse(at, fault("the world runs an earlier release, which cannot confine "
-                                         "NET_ADMIN; first run `%s upgrade %s`",
-                                         command_name(), cluster));
-        }
-        if (is_old && needs_isolation(plan, service->file)) {
-            progress("%s: warning: %s is not isolated by its networks; that needs an upgrade", at,
-                     service->name);
-        }
-        if (!is_old && is_internal(plan, service->file) && json_array_size(ports) > 0) {
+        if (is_internal(plan, service->file) && json_array_size(ports) > 0) {
             progress("%s: the ports of %s are not published: all its networks are internal", at,
                      service->name);
             json_array_clear(ports);
@@ -85,23 +48,9 @@ enum outcome compose_networks_plan(const struct plan *plan)
                      at, service->name, command_name(), cluster);
         }
     }
-    if (is_old) {
-        progress("the world runs an earlier release, so containers get no DNS server, `tty` or "
-                 "/.dockerenv; for those, "
-                 "run `%s upgrade %s`, and `up` again",
-                 command_name(), cluster);
-    }
-    return OUTCOME_OK;
 }
 
 /* --- The spec --- */
-
-/* NULL in a world that has none. */
-static json_t *networks_of(const struct plan *plan, const struct plan_service *service)
-{
-    return member_flag(plan->world, "lacks_networks") ? NULL
-                                                      : json_object_get(service->file, "networks");
-}
 
 static int compare_strings(const json_t *one, const json_t *other)
 {
@@ -113,7 +62,7 @@ void compose_networks_write(FILE *spec, const struct plan *plan, const struct pl
 {
     json_t *ids = json_array(), *entry;
     const char *key;
-    json_object_foreach (networks_of(plan, service), key, entry) {
+    json_object_foreach (json_object_get(service->file, "networks"), key, entry) {
         array_add_unique(ids, id_of(plan, key));
     }
     array_sort(ids, compare_strings);
@@ -121,7 +70,7 @@ void compose_networks_write(FILE *spec, const struct plan *plan, const struct pl
         fprintf(spec, "network=%s%c", json_string_value(json_array_get(ids, at)), 0);
     }
     json_decref(ids);
-    if (networks_of(plan, service) != NULL && is_internal(plan, service->file)) {
+    if (is_internal(plan, service->file)) {
         fprintf(spec, "internal=%c", 0);
     }
     if (!member_is(service->file, "network_mode", "")) {
@@ -153,7 +102,7 @@ void compose_networks_write_names(FILE *spec, const struct plan *plan,
 {
     const char *key;
     json_t *entry;
-    json_object_foreach (networks_of(plan, service), key, entry) {
+    json_object_foreach (json_object_get(service->file, "networks"), key, entry) {
         json_t *names = names_on(plan, service, entry), *id = id_of(plan, key);
         json_t *prefixed = json_sprintf("%s_%s", member_text(plan->project, "name"), key);
         const json_t *definition = definition_of(plan, key);

@@ -6,9 +6,8 @@
 
 #include "cluster-sim/command/compose/plan.h"
 
-/* Drops the ports of internal services, and prints notices. FAILED: the world's code is too old for
- * the file; reported. */
-MUST_CHECK enum outcome compose_networks_plan(const struct plan *plan);
+/* Drops the ports of internal services, and prints notices. */
+void compose_networks_plan(const struct plan *plan);
 /* Writes the keys `network`, `internal` and `network_mode`. */
 void compose_networks_write(FILE *spec, const struct plan *plan,
                             const struct plan_service *service);

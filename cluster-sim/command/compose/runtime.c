@@ -14,6 +14,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
+#include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/upload.h"
 #include "cluster-sim/command/state/files.h"
@@ -74,8 +75,6 @@ static void take_line(json_t *report, const char *line, json_t **service)
         json_object_set_new(report, "version", json_integer(bytes));
     } else if (sscanf(line, "has %255s", word) == 1) {
         json_object_set_new(json_object_get(report, "has"), word, json_true());
-    } else if (strcmp(line, "lacks networks") == 0) {
-        json_object_set_new(report, "lacks_networks", json_true());
     } else if (sscanf(line, "undo %255s", word) == 1) {
         json_object_set_new(report, "undo", json_string(word));
     } else if (sscanf(line, "free %18lld", &bytes) == 1) {
@@ -145,6 +144,7 @@ enum outcome runtime_bring(const struct cluster *cluster)
 enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
 {
     char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"prepare"};
+    TRY(system_need_code(cluster, "up"));
     TRY(runtime_bring(cluster));
     const int code =
         ask((struct shell_program){.cluster = cluster, .what = "up", .words = words, .count = 2},
@@ -154,12 +154,7 @@ enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
                             "/projects is damaged in the world, so `up` cannot determine whose "
                             "data it has; `get --at` can fetch it from a restore point");
     }
-    return code != CONTAINER_WORLD_IS_OLD
-               ? judge("up", code)
-               : outcome_fail(OUTCOME_FAILED,
-                              "the world of %s runs an earlier release, which has no containers; "
-                              "first run: %s upgrade %s",
-                              cluster->shown, command_name(), cluster->shown);
+    return judge("up", code);
 }
 
 enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,

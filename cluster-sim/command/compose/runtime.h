@@ -9,7 +9,7 @@
  *   has       {PATH: true}
  *   external  {VOLUME: true}
  *   projects  projects.h
- *   suffix?, version?, undo?, free?, lacks_networks? */
+ *   suffix?, version?, undo?, free? */
 #ifndef EIDOLON_COMMAND_COMPOSE_RUNTIME_H
 #define EIDOLON_COMMAND_COMPOSE_RUNTIME_H
 

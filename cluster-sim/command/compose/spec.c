@@ -337,10 +337,8 @@ static const char *pack(struct plan *plan, struct plan_service *service)
     put_check(&draft);
     (void)fflush(draft.stream);
     compute_digest(text, bytes, digest);
-    if (!member_flag(plan->world, "lacks_networks")) { /* else they wait for the upgrade */
-        put(&draft, "base_digest=%s", digest);
-        put_additions(&draft, service);
-    }
+    put(&draft, "base_digest=%s", digest);
+    put_additions(&draft, service);
     compose_networks_write(draft.stream, plan, service);
     (void)fflush(draft.stream);
     compute_digest(text, bytes, digest);

@@ -3,7 +3,7 @@
  * 1. struct backup_facts
  * 2. struct world_record of the last epoch
  * 3. DIR/ssh/owner (owner_bytes). For a cluster on hosts this ends with a NUL and directory_bytes
- *    more: struct backup_directory, then the text of DIR/cluster. Release 0.2 stops at the NUL.
+ *    more: struct backup_directory, then the text of DIR/cluster.
  *    With a roster, a NUL and its struct roster_head follow that text.
  * 4. DIR/ssh/owner.pub (public_bytes)
  * 5. page_count times struct backup_page, in ascending order

@@ -51,15 +51,10 @@ void restore_point_hold_begin(const struct cluster *cluster, uint32_t number)
     report_nodes("hold");
 }
 
-uint32_t restore_point_hold_present(const struct cluster *cluster, unsigned leader)
+uint32_t restore_point_hold_present(const struct cluster *cluster)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX];
     unsigned number = 0;
-    /* Releasing what nobody holds shows whether the leader knows holds. */
-    (void)snprintf(line, sizeof line, "moments release %llu 1", nodes_generate_token());
-    if (nodes_ask(leader, line, calls) == STATUS_INVALID) {
-        return 0;
-    }
     (void)snprintf(line, sizeof line, "moments keep %llu +", nodes_generate_token());
     if (nodes_change(cluster, line, calls) != STATUS_OK ||
         sscanf(calls[0].text, "kept 1 number %9u", &number) != 1) {

@@ -1,7 +1,6 @@
 /* Protects the restore point that this command reads (include/management.h, `moments hold`). A
- * process has one hold at a time. Nodes that are down, or of an older release, are passed over. If
- * the command is killed, the hold expires, and a temporary restore point ages like a scheduled one.
- * Prints nothing. */
+ * process has one hold at a time. Nodes that are down are passed over. If the command is killed,
+ * the hold expires, and a temporary restore point ages like a scheduled one. Prints nothing. */
 #ifndef EIDOLON_COMMAND_NODES_RESTORE_POINT_HOLD_H
 #define EIDOLON_COMMAND_NODES_RESTORE_POINT_HOLD_H
 
@@ -13,8 +12,8 @@
 void restore_point_hold_begin(const struct cluster *cluster, uint32_t number);
 
 /* Keep the present as a temporary restore point, hold it, and return its number. 0: it cannot be
- * kept, or `leader` could not hold it. Works in the cluster's directory. */
-MUST_CHECK uint32_t restore_point_hold_present(const struct cluster *cluster, unsigned leader);
+ * kept. Works in the cluster's directory. */
+MUST_CHECK uint32_t restore_point_hold_present(const struct cluster *cluster);
 
 /* Call often, from any directory: once a minute it reminds the nodes, which may have restarted. */
 void restore_point_hold_renew(void);

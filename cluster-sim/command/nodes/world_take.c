@@ -316,7 +316,7 @@ static enum turn take_present(const struct cluster *cluster, const struct world_
     char reason[REASON_BYTES_MAX];
     status_collect(cluster, &status);
     const uint32_t number = status.host != 0 && strcmp(status.world_state, "stopped") != 0
-                                ? restore_point_hold_present(cluster, status.host)
+                                ? restore_point_hold_present(cluster)
                                 : 0;
     if (number == 0) {
         return TURN_FAILED;

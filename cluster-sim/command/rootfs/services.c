@@ -86,7 +86,6 @@ enum outcome services_welcome(const struct cluster *cluster)
     return outcome == OUTCOME_OK && look.screen == SCREEN_AT_BOOT ? screen_await(cluster) : outcome;
 }
 
-/* With systemd, an earlier release would ignore the options; it refuses this verb. */
 static int print_tail(const struct cluster *cluster, const char *name, const char *tail,
                       bool follows)
 {
@@ -97,10 +96,7 @@ static int print_tail(const struct cluster *cluster, const char *name, const cha
                                                          .words = (char **)words,
                                                          .count = sizeof words / sizeof *words,
                                                          .is_viewer = true});
-    if (status == 1) {
-        progress("a world of a release before 0.14 has no --follow and --tail until: %s upgrade %s",
-                 command_name(), cluster->shown);
-    } else if (status == 128 + SIGTERM || status == 128 + SIGKILL || status == 128 + SIGHUP) {
+    if (status == 128 + SIGTERM || status == 128 + SIGKILL || status == 128 + SIGHUP) {
         progress("the log's reader in the world was stopped, as by a reboot; run this again");
     }
     return status;
@@ -111,6 +107,7 @@ enum outcome services_print_log(const struct cluster *cluster, const char *name,
 {
     struct system_look look;
     TRY(micropython_refuse(cluster, "log --service"));
+    TRY(tail != NULL || follows ? system_need_code(cluster, "log --service") : OUTCOME_OK);
     TRY(system_ask(cluster, "log", &look));
     if (!look.has_services) {
         return outcome_fail(OUTCOME_FAILED,

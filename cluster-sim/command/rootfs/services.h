@@ -5,8 +5,7 @@
 #include "cluster-sim/command/state/cluster.h"
 
 /* For `start`, once the world answers: upload a missing root file system, set a clone's host name,
- * and forward and print an image's ports. A world of an older release has neither name nor ports.
- * FAILED: reported. */
+ * and forward and print an image's ports. FAILED: reported. */
 MUST_CHECK enum outcome services_welcome(const struct cluster *cluster);
 
 /* `eidolon log DIR --service NAME`. NOT_FOUND: there is no such service. FAILED: the world has none

@@ -21,7 +21,7 @@ struct cluster;
 #define ACCEL_PROCESSOR "Westmere,+fsgsbase,+rdrand,+rdtscp,+smap,+smep,+umip"
 /* What `create --cpu x86-64-v3` adds. Without xsaveopt the emulator hangs when OSXSAVE is set. */
 #define ACCEL_CPU_V3 ",+xsave,+xsaveopt,+avx,+avx2,+fma,+f16c,+bmi1,+bmi2,+movbe,+abm"
-/* For a cluster that an earlier release has created with protection keys. */
+/* For a stored cluster with `protection_keys`. */
 #define ACCEL_KEYS ",+pku"
 
 enum accel { ACCEL_TCG, ACCEL_KVM, ACCEL_AUTO };

@@ -52,9 +52,6 @@ void status_print_core_differences(const struct cluster *cluster,
     if (look->cpus > cores) {
         printf("cores: programs still see %u CPUs, until: %s world reboot %s\n", look->cpus,
                command_name(), cluster->shown);
-    } else if (cores > 1 && look->memory_reported && look->cpus == 0) {
-        printf("cores: the world's code is too old to use more than one; run: %s upgrade %s\n",
-               command_name(), cluster->shown);
     }
 }
 

@@ -30,9 +30,7 @@ void status_print_isolation(const struct cluster *cluster, const struct cluster_
                "KVM or Eidolon's QEMU\n",
                status->host);
     } else {
-        printf("isolation: none, as that needs release 0.4.0 on the nodes and in the world: %s "
-               "upgrade %s\n",
-               command_name(), cluster->shown);
+        printf("isolation: none\n"); /* another line names the old code or node */
     }
 }
 

@@ -22,12 +22,7 @@ void status_print_vlan(const struct cluster *cluster, const struct cluster_statu
 {
     const char *setting = status_vlan_of_world(cluster, status);
     if (strcmp(setting, "none") != 0) {
-        printf("vlan: %s", setting);
-        if (status->system.state != SYSTEM_UNKNOWN && !status->system.supports_vlan) {
-            printf(", but the world's code is too old to use it; run: %s upgrade %s",
-                   command_name(), cluster->shown);
-        }
-        printf("\n");
+        printf("vlan: %s\n", setting);
     }
     char stored[VLAN_TEXT_BYTES];
     if (strcmp(hosts_vlan_text(&cluster->hosts, stored), setting) != 0 && !monitor_is_here()) {

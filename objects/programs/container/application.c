@@ -1,7 +1,6 @@
 #include "objects/programs/container/application.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,7 +11,6 @@
 #include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/network/names.h"
-#include "objects/programs/container/network/network.h"
 #include "objects/programs/container/one_off.h"
 #include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
@@ -23,15 +21,12 @@
 
 int application_prepare(void)
 {
-    if (unshare(CLONE_NEWPID | CLONE_NEWNET) != 0 && errno == EPERM)
-        return CONTAINER_WORLD_IS_OLD;
     control_begin();
     must(chmod(".", 0700), "protect " CONTAINER_STORE);
     tree_remove("incoming");
     one_offs_collect();
     report_services(false);
     report_store();
-    network_report();
     return 0;
 }
 

@@ -74,7 +74,7 @@ struct tree_node {
 enum {
     ROOT_INCOMPLETE = 1, /* pages were lost, or the latest changes may be missing */
     ROOT_READS_ALL = 2,  /* of an unfinished run: the sums in its tree are not trusted */
-    ROOT_OF_POINT = 4,   /* taken with --at; since release 0.14.2 */
+    ROOT_OF_POINT = 4,   /* taken with --at */
 };
 
 struct repository_root {

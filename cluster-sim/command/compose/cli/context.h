@@ -21,7 +21,7 @@ struct compose {
 
 enum {
     COMPOSE_LOCK = 1,    /* locks out other changes */
-    COMPOSE_RUNTIME = 2, /* replaces the runtime of an earlier release, if there are services */
+    COMPOSE_RUNTIME = 2, /* copies this release's runtime, if there are services */
     COMPOSE_HEALTH = 4,  /* runs the health checks */
 };
 

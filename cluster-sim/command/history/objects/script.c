@@ -170,7 +170,7 @@ enum outcome script_with_copy(struct script *script, enum outcome (*work)(void *
         restore_point_hold_begin(cluster, (uint32_t)script->point.number);
     } else {
         TRY(status_await_world(cluster, &status, script->what, 0));
-        script->point.number = restore_point_hold_present(cluster, status.host);
+        script->point.number = restore_point_hold_present(cluster);
     }
     if (script->point.number == 0) {
         return script_fail(script, "it needs a temporary restore point, and the cluster takes "

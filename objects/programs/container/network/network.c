@@ -76,14 +76,6 @@ void network_create(const struct spec *spec)
     close(control);
 }
 
-void network_report(void)
-{
-    const int control = open_control();
-    if (ioctl(control, BRIDGE_ISOLATE, &(struct bridge_isolate){0}) != 0 && errno == ENOTTY)
-        printf("lacks networks\n");
-    close(control);
-}
-
 void network_write_files(const struct spec *spec)
 {
     file_overwrite(spec_path(spec, "hosts"), spec_text(spec, "hosts", ""));

@@ -9,8 +9,6 @@
 /* Moves the caller into a new namespace with the service's address, networks and published ports,
  * unless its mode is `host`. Its DNS server becomes a child of the caller. */
 void network_create(const struct spec *spec);
-/* Prints `lacks networks` if the world's code cannot isolate them. */
-void network_report(void);
 /* Writes what becomes /etc/hosts, /etc/hostname and /etc/resolv.conf. */
 void network_write_files(const struct spec *spec);
 
