@@ -168,10 +168,8 @@ static void print_ways_in(const struct cluster *cluster, const struct cluster_st
 /* Its system, for which it may still wait. */
 static void print_linux(const struct cluster *cluster, const struct cluster_status *status)
 {
-    system_look_print(&status->system);
+    system_look_print(cluster, &status->system);
     status_print_services(cluster, &status->system);
-    (void)fflush(stdout);
-    system_look_warn(cluster, &status->system);
     if (status->system.state == SYSTEM_MISSING &&
         status->nodes[status->leader].past.cold_point != 0) {
         printf("system: none yet, as a cold reboot is unfinished\n");

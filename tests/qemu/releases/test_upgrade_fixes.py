@@ -59,7 +59,7 @@ class UpgradeFixes(TestCase):
         self.assertEqual([len(value) for value in values], [32, 32])
         self.assertEqual(self.user_traces_root(), "EPERM")
         self.assertEqual(self.shell("/tmp/bases"), "ok\n")
-        self.assertNotIn(STILL_BROKEN, self.running.try_command("status").stderr)
+        self.assertNotIn(STILL_BROKEN, self.running.try_command("status").stdout)
 
     def test_upgrade_fixes_a_running_cluster_and_warns_once(self):
         cluster = compat.released_cluster(self, "--system", "small")
@@ -67,7 +67,7 @@ class UpgradeFixes(TestCase):
         cluster.old.command("put", ISOLATION, BASES, "--to", "/tmp/")
         self.shell(SERVICE)
         self.assert_defects_are_there()
-        self.assertIn(STILL_BROKEN, cluster.try_command("status").stderr)
+        self.assertIn(STILL_BROKEN, cluster.try_command("status").stdout)
 
         self.assertIn(REPLACE, cluster.command("upgrade", timeout_s=600))
         self.running = cluster

@@ -117,7 +117,7 @@ class UpgradeByPackage(test_hosts.Hosts):
         self.assert_echoes(connection)
         self.assertEqual(self.shell(RANDOM), "00" * 16)
         self.assertEqual(self.shell(SERVICE_SAW).split()[0], "0")
-        self.assertIn(STILL_BROKEN, self.command(lab.EIDOLON, "status").stderr)
+        self.assertIn(STILL_BROKEN, self.command(lab.EIDOLON, "status").stdout)
 
         self.assertExit(self.command(lab.EIDOLON, "upgrade"), FAILED, "install this release's")
 

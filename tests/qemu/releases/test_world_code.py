@@ -31,6 +31,11 @@ print(root.numbers)
 """
 
 
+def code_of(cluster):
+    """`status` does not wait for a world that is busy."""
+    return lab.wait_until(lambda: cluster.world()["code"], "the world answers `status`")
+
+
 class StoredWorld(lab.TestCase):
     """`stored` has a running thread, the restore point `then`, and a backup."""
 
@@ -49,11 +54,13 @@ class StoredWorld(lab.TestCase):
         self.stored.old.command("backup", self.backup, *self.secret)
 
     def assert_has_old_code(self, cluster):
-        self.assertIn(OLD_CODE, cluster.try_command("status").stderr)
+        self.assertEqual(code_of(cluster), "earlier")
+        self.assertIn(f"\ncode: {OLD_CODE}", cluster.try_command("status").stdout)
         self.assertEqual(cluster.execute(NEXT_TICK), "[1, 2, 3]\n")
 
     def assert_has_new_code(self, cluster):
-        self.assertNotIn(OLD_CODE, cluster.try_command("status").stderr)
+        self.assertEqual(code_of(cluster), "current")
+        self.assertNotIn(OLD_CODE, cluster.try_command("status").stdout)
         compat.assert_code_is_current(self, cluster)
         self.assertEqual(cluster.execute(NEXT_TICK), "[1, 2, 3]\n")
 

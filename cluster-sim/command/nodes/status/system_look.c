@@ -136,16 +136,25 @@ bool system_answers(unsigned port, unsigned within_ms)
     return look.state != SYSTEM_UNKNOWN;
 }
 
+bool system_look_has_earlier_code(const struct system_look *look)
+{
+    return look->state != SYSTEM_UNKNOWN && strverscmp(look->release, RELEASE_TEXT) < 0;
+}
+
+#define EARLIER_CODE \
+    "the world runs the code of an earlier release, %s; to update it: %s upgrade %s"
+
+static const char *defect_of(const struct system_look *look)
+{
+    return look->random == RANDOM_BROKEN ? "in which /dev/urandom returns no random bytes"
+                                         : "without the fixes of " RELEASE_TEXT;
+}
+
 void system_look_warn(const struct cluster *cluster, const struct system_look *look)
 {
-    if (look->state == SYSTEM_UNKNOWN || strverscmp(look->release, RELEASE_TEXT) >= 0) {
-        return;
+    if (system_look_has_earlier_code(look)) {
+        progress("warning: " EARLIER_CODE, defect_of(look), command_name(), cluster->shown);
     }
-    progress("warning: the world runs the code of an earlier release, %s; to update it: %s upgrade "
-             "%s",
-             look->random == RANDOM_BROKEN ? "in which /dev/urandom returns no random bytes"
-                                           : "without the fixes of " RELEASE_TEXT,
-             command_name(), cluster->shown);
 }
 
 static double mib(uint64_t bytes)
@@ -153,8 +162,11 @@ static double mib(uint64_t bytes)
     return (double)bytes / (1 << 20);
 }
 
-void system_look_print(const struct system_look *look)
+void system_look_print(const struct cluster *cluster, const struct system_look *look)
 {
+    if (system_look_has_earlier_code(look)) {
+        printf("code: " EARLIER_CODE "\n", defect_of(look), command_name(), cluster->shown);
+    }
     if (!look->memory_reported) {
         return;
     }

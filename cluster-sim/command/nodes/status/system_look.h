@@ -65,10 +65,13 @@ bool system_answers(unsigned port, unsigned within_ms);
 /* Parse one line of the reply, without its newline. */
 void system_look_take_line(struct system_look *look, const char *line);
 
-/* Warn on standard error if the world runs the code of an earlier release. */
+/* Has the world answered, and does it run the code of an earlier release? */
+bool system_look_has_earlier_code(const struct system_look *look);
+
+/* If so, warn on standard error. */
 void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
-/* Print the use of memory. */
-void system_look_print(const struct system_look *look);
+/* For `status`: print that, and the use of memory. */
+void system_look_print(const struct cluster *cluster, const struct system_look *look);
 
 #endif
