@@ -42,22 +42,6 @@
  *                     erase the stopped node's disk. keep: it may be the only copy, so a host keeps
  *                     the old image, and a built-in agent refuses unless the store is empty
  *   agent erase       built-in only: erase the stopped node's store, keys and partition table
- *   agent set-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
- *                     resize the stopped node, with each size in MiB as DIR/cluster has it; a disk
- *                     that cannot grow is erased (cluster-sim/command/settings/resize.h).
- *                     CORES is 1 if omitted. CPU, an enum boot_cpu_level, stays if omitted
- *   agent has-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
- *                     `error STALE` unless the node runs with these
- *   agent check-sizes SIZE PROGRAMS MEMORY DISK [CORES [CPU]]
- *                     built-in only: an error if the machine cannot hold them; changes nothing.
- *                     MEMORY may be 0. A built-in agent ignores it in the two requests above.
- *                     A line `staging short`: a full world's bundle would no longer fit
- *   agent set-vlan ID:ADDRESS/PREFIX|none
- *                     set the world's VLAN for the node's next start
- *   agent check-vlan ID:ADDRESS/PREFIX|none
- *                     `error REFUSED` if set-vlan would refuse it; changes nothing
- *   agent set-time-server ADDRESS:PORT|none
- *                     built-in only: store the time server, and tell the running node
  *   agent has-keys HEX
  *                     `error STALE` unless this is the digest of the node's encryption key
  *                     (cluster-sim/command/state/disk.h)
@@ -65,7 +49,9 @@
  *                     `data BASE64`: a struct agent_settings
  *   agent configure BASE64
  *                     apply a struct agent_change (include/agent_settings.h) to the node's next
- *                     start. `error STALE`: the settings have changed, or are newer
+ *                     start. `error STALE`: the settings have changed, or are newer. A line
+ *                     `staging short`: with these sizes, a built-in agent has no room for the
+ *                     bundle of a full world
  *   agent operation   `lease left_ms N` and `data BASE64`: a struct agent_operation
  *                     (include/agent_operation.h)
  *   agent operation set BASE64

@@ -18,8 +18,8 @@ struct time_server {
 };
 
 struct agent_settings {
+    uint32_t world_mib, program_mib, disk_mib, cores; /* the sizes; see `resizes` */
     /* These cannot be configured. */
-    uint32_t world_mib, program_mib, disk_mib, cores;
     uint16_t needs_restart; /* 1: the node runs with other settings */
     uint16_t host_cores;    /* 0 on bare metal */
     uint8_t key[32];        /* the node's public key */
@@ -37,11 +37,17 @@ struct agent_settings {
     uint32_t election_timeout_ms;
     uint16_t timers_fixed;
     struct time_server time_server;
-    uint8_t accel; /* 1 + the host's enum accel; 0 on bare metal. Only a bundle changes it */
-    /* These cannot be configured. */
-    uint8_t cpu_level;     /* enum boot_cpu_level */
+    uint8_t accel;         /* 1 + the host's enum accel; 0 on bare metal. Set only by a bundle */
+    uint8_t cpu_level;     /* enum boot_cpu_level; one of the sizes */
     uint8_t cpu_level_max; /* what the node's machine offers */
-    uint8_t reserved[77];
+    uint8_t lacks_sizes;   /* 1: the node is down, or runs with other sizes, memory or cores */
+
+    /* These read as 0, and qualify a change. */
+    uint8_t is_dry_run; /* 1: only check it. On bare metal, `memory_mib` is then the least RAM */
+    /* 1: give the stopped node these sizes, and no other shared settings. The world, the disk and
+     * the CPU level never shrink. A disk that cannot grow in place is erased. */
+    uint8_t resizes;
+    uint8_t reserved[74];
 };
 
 /* The seeds that an agent has stored, the latest first; the rest is zeros. Each administrator may

@@ -56,16 +56,6 @@ static bool take_address(const char **text, char end, uint8_t address[4])
     return address[0] != 0 && address[0] != 127 && address[0] < 224;
 }
 
-bool builtin_parse_server(const char *text, uint8_t address[4], uint16_t *port)
-{
-    uint64_t number;
-    if (!take_address(&text, ':', address) || !builtin_parse_number(text, UINT16_MAX, &number)) {
-        return false;
-    }
-    *port = (uint16_t)number;
-    return number != 0;
-}
-
 static bool parse_subnet(const char *text, struct vlan *vlan)
 {
     uint64_t bits;

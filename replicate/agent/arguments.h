@@ -8,10 +8,9 @@
  * word. */
 bool builtin_take_number(const char **text, uint64_t max, uint64_t *number);
 
-/* These parse all of `text`: a number, exactly `bytes` bytes, and ADDRESS:PORT. */
+/* These parse all of `text`: a number, and exactly `bytes` bytes. */
 bool builtin_parse_number(const char *text, uint64_t max, uint64_t *number);
 bool builtin_parse_hex(const char *text, uint8_t *data, size_t bytes);
-bool builtin_parse_server(const char *text, uint8_t address[4], uint16_t *port);
 
 /* Parse ID:ADDRESS/PREFIX or `none`, for a world with this address, netmask (host byte order) and
  * resolver. Returns NULL, or what is wrong and what to do. */

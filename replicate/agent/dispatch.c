@@ -42,11 +42,6 @@ static const struct handler {
     {"bundle", builtin_bundle_chunk, QUEUED | ARGUMENTS | DATA},
     {"lose-disk", builtin_lose_disk, QUEUED | ARGUMENTS},
     {"erase", builtin_erase, QUEUED},
-    {"set-sizes", builtin_serve_set_sizes, QUEUED | ARGUMENTS},
-    {"check-sizes", builtin_serve_check_sizes, ARGUMENTS},
-    {"has-sizes", builtin_serve_has_sizes, ARGUMENTS},
-    {"set-vlan", builtin_serve_set_vlan, QUEUED | ARGUMENTS},
-    {"check-vlan", builtin_serve_check_vlan, ARGUMENTS},
     {"has-keys", builtin_serve_has_keys, ARGUMENTS},
     {"settings all", builtin_serve_settings, 0},
     {"configure", builtin_serve_configure, QUEUED | ARGUMENTS},
@@ -56,7 +51,6 @@ static const struct handler {
     {"roster", builtin_roster_get, 0},
     {"roster keep", builtin_roster_keep, QUEUED | DATA | GUEST},
     {"roster propose", builtin_roster_propose, QUEUED | DATA | GUEST},
-    {"set-time-server", builtin_serve_set_time_server, QUEUED | ARGUMENTS},
 };
 
 static const struct handler *find_handler(const char *line, const char **arguments)

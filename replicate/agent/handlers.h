@@ -21,13 +21,13 @@ builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,
     builtin_serve_backup_file;
 
 /* configuration.c */
-builtin_step builtin_serve_set_vlan, builtin_serve_check_vlan, builtin_serve_has_keys,
-    builtin_serve_set_time_server, builtin_serve_settings, builtin_serve_configure;
+builtin_step builtin_serve_has_keys, builtin_serve_settings, builtin_serve_configure;
 
 /* operation.c */
 builtin_step builtin_serve_operation, builtin_serve_operation_set, builtin_serve_operation_renew;
 
-/* sizes.c */
-builtin_step builtin_serve_set_sizes, builtin_serve_check_sizes, builtin_serve_has_sizes;
+/* sizes.c: the rest of an `agent configure` that `resizes`, on the draft of the settings. */
+void builtin_resize(struct builtin_agent *agent, struct builtin_request *request,
+                    const struct agent_settings *sizes);
 
 #endif

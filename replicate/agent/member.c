@@ -3,6 +3,9 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "include/abi_cores.h"
+#include "replicate/agent/arguments.h"
+
 enum { KEY_BYTES = 32, TIME_SERVER_OFFSET = offsetof(struct boot_config, time_server) };
 
 static_assert(TIME_SERVER_OFFSET + sizeof(struct time_server) ==
@@ -227,6 +230,36 @@ bool member_timers_are_valid(uint32_t heartbeat_ms, uint32_t election_timeout_ms
            election_timeout_ms <= 10000;
 }
 
+bool member_has_same_sizes(const struct agent_settings *one, const struct agent_settings *other)
+{
+    return memcmp(one, other, offsetof(struct agent_settings, needs_restart)) == 0 &&
+           one->cpu_level == other->cpu_level;
+}
+
+static bool are_valid_sizes(const struct agent_settings *wanted, const struct agent_settings *now)
+{
+    if (!wanted->resizes) {
+        return member_has_same_sizes(wanted, now);
+    }
+    return member_has_same_shared(wanted, now) && wanted->world_mib >= now->world_mib &&
+           wanted->disk_mib >= now->disk_mib && wanted->program_mib <= wanted->world_mib &&
+           wanted->cores >= 1 && wanted->cores <= ABI_CORES_MAX &&
+           wanted->cpu_level >= now->cpu_level && wanted->cpu_level <= BOOT_CPU_V3;
+}
+
+/* The rules are those of the user's text. */
+static bool is_valid_vlan(const struct agent_settings *wanted)
+{
+    const struct boot_network *network = &wanted->network;
+    char text[VLAN_TEXT_BYTES];
+    struct vlan parsed;
+    (void)snprintf(text, sizeof text, VLAN_FORMAT, VLAN_FORMAT_ARGUMENTS(&network->vlan));
+    return builtin_parse_vlan(network->vlan.id != 0 ? text : "none", wanted->world_address,
+                              vlan_number_of(network->world_netmask), network->world_resolver,
+                              &parsed) == NULL &&
+           memcmp(&parsed, &network->vlan, sizeof parsed) == 0;
+}
+
 static bool is_valid_network(const struct agent_settings *wanted, const struct boot_network *now)
 {
     const struct boot_network *network = &wanted->network;
@@ -237,8 +270,7 @@ static bool is_valid_network(const struct agent_settings *wanted, const struct b
         now->ssh_only == BOOT_NETWORK_OFFLINE && network->ssh_only == BOOT_NETWORK_ONLINE;
     return memcmp(network, now, offsetof(struct boot_network, world_netmask)) == 0 &&
            (network->ssh_only == now->ssh_only || goes_online) &&
-           network->node_macs_only == now->node_macs_only &&
-           memcmp(&network->vlan, &now->vlan, sizeof now->vlan) == 0 &&
+           network->node_macs_only == now->node_macs_only && is_valid_vlan(wanted) &&
            (host_bits & (host_bits + 1)) == 0 && host_bits >> 24 == 0 && (world & host_bits) != 0 &&
            (world & host_bits) != host_bits &&
            (gateway == 0 || (gateway != world && ((gateway ^ world) & ~host_bits) == 0));
@@ -249,15 +281,19 @@ static enum status check_change(struct agent_change *change, const struct agent_
 {
     const struct agent_settings *wanted = &change->wanted;
     const bool changes_shared = !member_has_same_shared(wanted, now);
-    change->read.needs_restart = change->wanted.needs_restart = now->needs_restart;
+    change->read.needs_restart = now->needs_restart;
+    change->read.lacks_sizes = now->lacks_sizes;
     if (memcmp(&change->read, now, sizeof *now) != 0 ||
         (changes_shared && wanted->network.revision <= now->network.revision)) {
         *why = "another command has changed the node's settings; run this one again";
         return STATUS_STALE;
     }
-    if (memcmp(wanted, now, offsetof(struct agent_settings, memory_mib)) != 0 ||
+    if (!are_valid_sizes(wanted, now)) {
+        *why = "no cluster has these sizes, or this one has larger ones";
+        return STATUS_REFUSED;
+    }
+    if (memcmp(wanted->key, now->key, sizeof now->key) != 0 || wanted->accel != now->accel ||
         !member_timers_are_valid(wanted->heartbeat_ms, wanted->election_timeout_ms) ||
-        wanted->accel != now->accel || wanted->cpu_level != now->cpu_level ||
         !sodium_is_zero(wanted->reserved, sizeof wanted->reserved) ||
         (changes_shared && !is_valid_network(wanted, &now->network))) {
         *why = "the node cannot have these settings";
@@ -279,21 +315,21 @@ static void add_seed(struct agent_seeds *seeds, const uint8_t seed[KEY_BYTES])
 
 enum status member_configure(const char *base64, const struct agent_settings *now,
                              struct boot_owner_module *module, struct agent_seeds *seeds,
-                             struct member_machine *machine, const char **why)
+                             struct agent_settings *wanted, const char **why)
 {
     struct agent_change change;
-    const struct agent_settings *wanted = &change.wanted;
     enum status status = STATUS_INVALID;
     *why = "the argument is not a change of settings";
     if (decode(base64, &change, sizeof change)) {
         status = check_change(&change, now, why);
     }
     if (status == STATUS_OK) {
-        *machine = (struct member_machine){wanted->memory_mib, wanted->cores_limit};
+        *wanted = change.wanted;
         member_put_shared(module, wanted);
         if (!sodium_is_zero(wanted->next_seed, KEY_BYTES)) {
             add_seed(seeds, wanted->next_seed);
         }
+        sodium_memzero(wanted->next_seed, KEY_BYTES);
     }
     sodium_memzero(&change, sizeof change);
     return status;

@@ -40,20 +40,18 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
 /* The administrators, and `proposer` unless that is zeros. */
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32]);
 
-/* The settings of a node's virtual machine, as in struct agent_settings. */
-struct member_machine {
-    uint32_t memory_mib, cores_limit;
-};
-
 /* Those of the boot configuration and the network; the others are 0. */
 struct agent_settings member_settings(const struct boot_owner_module *module);
 
 /* Decode the argument of `agent configure` for a node that has `now`, and apply it to `module` and
- * `seeds`. *machine is left to the caller. INVALID, STALE, REFUSED: *why explains it, and
- * nothing has changed. */
+ * `seeds`. The sizes, the memory and a dry run are left to the caller, who gets the record without
+ * its seed. INVALID, STALE, REFUSED: *why explains it, and nothing has changed. */
 MUST_CHECK enum status member_configure(const char *base64, const struct agent_settings *now,
                                         struct boot_owner_module *module, struct agent_seeds *seeds,
-                                        struct member_machine *machine, const char **why);
+                                        struct agent_settings *wanted, const char **why);
+
+/* Do they agree in what only `resizes` changes? */
+bool member_has_same_sizes(const struct agent_settings *one, const struct agent_settings *other);
 
 /* Give a record or a module the shared settings of `from`, with their revision. */
 void member_copy_shared(struct agent_settings *to, const struct agent_settings *from);

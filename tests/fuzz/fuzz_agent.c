@@ -63,6 +63,23 @@ static void send_request(struct fuzz_input *input)
     (void)fake_agent_send(&fake, line, data, bytes);
 }
 
+static void configure(struct fuzz_input *input)
+{
+    enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };
+    struct agent_change change;
+    char line[2 * sizeof change] = "agent configure ";
+    const char *reply = fake_agent_ask(&fake, "agent settings all");
+    if (reply == NULL || strncmp(reply, "data ", 5) != 0) {
+        return;
+    }
+    CHECK(sodium_base642bin((uint8_t *)&change.read, sizeof change.read, reply + 5,
+                            strcspn(reply + 5, "\n"), NULL, NULL, NULL, BASE64) == 0);
+    change.wanted = change.read;
+    mutate(input, &change.wanted, sizeof change.wanted);
+    sodium_bin2base64(line + 16, sizeof line - 16, (const uint8_t *)&change, sizeof change, BASE64);
+    (void)fake_agent_ask(&fake, line);
+}
+
 static void log_text(struct fuzz_input *input)
 {
     char text[TEXT_BYTES];
@@ -215,8 +232,8 @@ static void prepare(uint8_t machine)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
     static void (*const steps[])(struct fuzz_input *) = {
-        send_request, log_text,       pass_time,   cut_power,     set_faults,
-        damage_block, forge_settings, forge_chunk, upload_kernel, upload_bundle,
+        send_request,   log_text,    pass_time,     cut_power,     set_faults, damage_block,
+        forge_settings, forge_chunk, upload_kernel, upload_bundle, configure,
     };
     struct fuzz_input input = {data, bytes};
     prepare(fuzz_byte(&input));

@@ -333,16 +333,23 @@ def ask(*lines):
     return b"".join(bytes([0, len(line) + 6]) + f"agent {line}\0".encode() for line in lines)
 
 
+def configure(*flips):
+    """Each is an offset in struct agent_settings, and the bits to flip there."""
+    return bytes([10, len(flips)]) + b"".join(struct.pack("<HB", *flip) for flip in flips)
+
+
+REVISION, VLAN, DRY_RUN, RESIZES = 112, 104, 180, 181
 EVENT = b"\x201.000 info event 5 disk damaged\n"
 seed("agent", "reading", [0, 1], EVENT, [200, 2, 0, 2, 3, 2], b"\0\6status\0",
      ask("status", "log 0", "events 5", "disk 1", "disk 0 4096", "uncache 0", "raw YQpi"))
-seed("agent", "settings", [13], ask("set-vlan 2:172.16.0.5/24", "monitor " + "1" * 64, "backup"),
-     [4, 2, 0, 1, 0, 0, 0], ask("set-time-server 10.0.0.1:123"), [3, 7],
-     ask("has-keys 0", "check-vlan none"))
+seed("agent", "settings", [13],
+     configure((REVISION, 1), (VLAN, 2), (VLAN + 2, 24), (VLAN + 4, 172), (VLAN + 7, 5)),
+     ask("monitor " + "1" * 64, "backup"), [4, 2, 0, 1, 0, 0, 0], configure((REVISION, 2)), [3, 7],
+     ask("has-keys 0"), configure((DRY_RUN, 1)))
 seed("agent", "records", [0, 6, 1, 48, 4, 65, 7, 1, 32], EVENT, [5, 0, 1, 1, 99, 0, 1],
      ask("status", "events 0", "log 0", "start"))
-seed("agent", "sizes", [0], ask("check-sizes 32 0 0 97", "leave", "resize 32",
-                                "set-sizes 32 32 256 97", "has-sizes 32 32 256 97"))
+seed("agent", "sizes", [0], configure((RESIZES, 1), (DRY_RUN, 1)), ask("leave"),
+     configure((RESIZES, 1), (4, 32), (8, 2)))
 seed("agent", "bundle", [1], ask("stop"), [9, 0, 0],
      ask("bundle done", "status", "bundle take", "bundle drop", "start"))
 seed("agent", "staged", [0], ask("stop"), [9, 0, 0], ask("bundle done"), [6, 0], ask("start"))

@@ -10,6 +10,8 @@
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/disks/grow.h"
+#include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -217,6 +219,7 @@ static struct agent_settings settings_of(const struct agent *agent)
     settings.cpu_level_max = accel_cpu_level_max(&agent->cluster);
     settings.host_cores = (uint16_t)cores_of_this_machine();
     settings.needs_restart = agent->process >= 0 && access(NODE_DIRECTORY_CHANGED, F_OK) == 0;
+    settings.lacks_sizes = !grow_is_done(&agent->cluster, agent->node);
     return settings;
 }
 
@@ -229,31 +232,57 @@ static const char *serve_settings(const struct agent *agent)
     return reply;
 }
 
+/* Give `changed` the settings `wanted`. NULL: the node can run with them. */
+static const char *plan_settings(const struct agent *agent, const struct agent_settings *now,
+                                 const struct agent_settings *wanted, struct cluster *changed)
+{
+    changed->memory_mib = wanted->memory_mib;
+    changed->member[agent->node - 1].cores = wanted->cores_limit;
+    changed->member[agent->node - 1].memory_mib = 0;
+    if (wanted->resizes) {
+        changed->world_memory_mib = wanted->world_mib;
+        changed->program_mib = wanted->program_mib;
+        changed->disk_mib = wanted->disk_mib;
+        changed->cores = wanted->cores;
+        changed->cpu_level = wanted->cpu_level;
+    }
+    if (!hosts_take_network(&changed->hosts, wanted->world_address, &wanted->network) ||
+        wanted->cores_limit > ABI_CORES_MAX ||
+        ((wanted->resizes || wanted->memory_mib != now->memory_mib) &&
+         sizes_check(changed) != OUTCOME_OK)) {
+        return refuse(STATUS_REFUSED, "the node cannot run with that network, or those sizes");
+    }
+    return wanted->network.vlan.id != 0 && now->network.vlan.id == 0 &&
+                   host_wire_drops_tags(&agent->wire)
+               ? refuse(STATUS_REFUSED, HOST_WIRE_DROPS_TAGS)
+               : NULL;
+}
+
 static const char *store_settings(struct agent *agent, struct node_module *module,
-                                  struct member_machine machine)
+                                  const struct agent_settings *now,
+                                  const struct agent_settings *wanted)
 {
     static struct cluster changed;
-    const struct agent_settings now = settings_of(agent), wanted = member_settings(&module->parts);
-    if (machine.memory_mib == now.memory_mib && machine.cores_limit == now.cores_limit &&
-        !member_needs_restart(&now, &wanted)) {
-        return member_has_same_shared(&now, &wanted) || node_module_write(module) == 0
-                   ? NULL
-                   : fail_files();
+    if (!wanted->resizes && wanted->memory_mib == now->memory_mib &&
+        wanted->cores_limit == now->cores_limit && !member_needs_restart(now, wanted)) {
+        const bool writes = !wanted->is_dry_run && !member_has_same_shared(now, wanted);
+        return writes && node_module_write(module) != 0 ? fail_files() : NULL;
     }
     changed = agent->cluster;
-    changed.memory_mib = machine.memory_mib;
-    changed.member[agent->node - 1].cores = machine.cores_limit;
-    changed.member[agent->node - 1].memory_mib = 0;
-    if (!hosts_take_network(&changed.hosts, wanted.world_address, &wanted.network) ||
-        machine.cores_limit > ABI_CORES_MAX ||
-        (machine.memory_mib != now.memory_mib && sizes_check(&changed) != OUTCOME_OK)) {
-        return refuse(STATUS_REFUSED, "the node cannot run with that network, memory or cores");
+    const char *refusal = plan_settings(agent, now, wanted, &changed);
+    if (refusal != NULL || wanted->is_dry_run) {
+        return refusal;
+    }
+    if (wanted->resizes && (qemu_running(agent->node, NULL) || agent->wanted)) {
+        return refuse(STATUS_BUSY, "the node runs; it is resized only while it is down");
     }
     if (file_write(NODE_DIRECTORY_CHANGED, "", 0) != 0 || cluster_write(&changed, "cluster") != 0) {
         return fail_files();
     }
     agent->cluster = changed;
-    return node_module_write(module) == 0 ? NULL : fail_files();
+    const int error =
+        wanted->resizes ? grow_node_files(&changed, agent->node) : node_module_write(module);
+    return error == 0 ? NULL : fail_files();
 }
 
 static const char *serve_configure(struct agent *agent, const char *base64)
@@ -265,15 +294,15 @@ static const char *serve_configure(struct agent *agent, const char *base64)
     struct node_module module = agent->member.module;
     struct agent_seeds seeds;
     read_seeds(&seeds);
-    struct member_machine machine;
+    struct agent_settings wanted;
     const char *why;
-    const enum status status =
-        member_configure(base64, &now, &module.parts, &seeds, &machine, &why);
+    const enum status status = member_configure(base64, &now, &module.parts, &seeds, &wanted, &why);
     const char *failure =
-        status == STATUS_OK ? store_settings(agent, &module, machine) : refuse(status, why);
-    if (failure == NULL && ((!sodium_is_zero(seeds.of[0], sizeof seeds.of[0]) &&
-                             file_write(NODE_DIRECTORY_SEED, &seeds, sizeof seeds) != 0) ||
-                            agent_member_update(agent) != 0)) {
+        status == STATUS_OK ? store_settings(agent, &module, &now, &wanted) : refuse(status, why);
+    if (failure == NULL && !wanted.is_dry_run &&
+        ((!sodium_is_zero(seeds.of[0], sizeof seeds.of[0]) &&
+          file_write(NODE_DIRECTORY_SEED, &seeds, sizeof seeds) != 0) ||
+         agent_member_update(agent) != 0)) {
         failure = fail_files();
     }
     explicit_bzero(&module, sizeof module);

@@ -13,7 +13,6 @@
 #include "cluster-sim/command/agent/node_directory.h"
 #include "cluster-sim/command/agent/status_socket.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/nodes/confinement.h"
 #include "cluster-sim/command/nodes/create.h"
 #include "cluster-sim/command/nodes/qemu.h"
@@ -21,11 +20,8 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/host_space.h"
-#include "cluster-sim/command/state/sizes.h"
-#include "include/abi_cores.h"
 #include "include/agent.h"
 #include "include/agent_rules.h"
-#include "include/boot_config.h"
 #include "include/release.h"
 
 enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320 };
@@ -192,65 +188,6 @@ static void answer_lose_disk(struct agent *agent, uint64_t ticket, bool keep)
     }
 }
 
-static const char *take_sizes(struct agent *agent, const struct cluster *sizes)
-{
-    if (qemu_running(agent->node, NULL) || agent->wanted) {
-        return "error BUSY the node runs; it is resized only while it is down\n";
-    }
-    if (cluster_write(sizes, "cluster") != 0) {
-        return "error IO_ERROR the host cannot keep it; has its disk room?\n";
-    }
-    agent->cluster = *sizes;
-    return grow_node_files(sizes, agent->node) == 0
-               ? "ok\n"
-               : "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
-}
-
-static const char *answer_sizes(struct agent *agent, const char *text, bool sets)
-{
-    static struct cluster sizes;
-    int used = 0;
-    sizes = agent->cluster;
-    sizes.cores = 1;
-    sizes.member[agent->node - 1].memory_mib = 0;
-    if (sscanf(text, "%9u %9u %9u %9u%n %9u%n %9u%n", &sizes.world_memory_mib, &sizes.program_mib,
-               &sizes.memory_mib, &sizes.disk_mib, &used, &sizes.cores, &used, &sizes.cpu_level,
-               &used) < 4 ||
-        text[used] != '\0' || sizes.cores < 1 || sizes.cores > ABI_CORES_MAX ||
-        sizes.cpu_level < agent->cluster.cpu_level || sizes.cpu_level > BOOT_CPU_V3 ||
-        sizes.world_memory_mib < agent->cluster.world_memory_mib ||
-        sizes.disk_mib < agent->cluster.disk_mib || sizes.program_mib > sizes.world_memory_mib ||
-        sizes_check(&sizes) != OUTCOME_OK) {
-        return "error REFUSED no cluster has these sizes, or this one has larger ones\n";
-    }
-    if (sets) {
-        return take_sizes(agent, &sizes);
-    }
-    return grow_is_done(&sizes, agent->node) ? "ok\n" : "error STALE the node has other sizes\n";
-}
-
-static const char *answer_vlan(struct agent *agent, const char *text, bool sets)
-{
-    static struct cluster changed;
-    char path[NODE_PATH_BYTES];
-    changed = agent->cluster;
-    if (hosts_set_vlan(&changed.hosts, text) != NULL) {
-        return "error REFUSED this cluster cannot have that VLAN\n";
-    }
-    if (changed.hosts.vlan.id != 0 && host_wire_drops_tags(&agent->wire)) {
-        return "error REFUSED " HOST_WIRE_DROPS_TAGS "\n";
-    }
-    if (!sets) {
-        return "ok\n";
-    }
-    if (cluster_write(&changed, "cluster") != 0 ||
-        disk_write_vlan(node_path(path, agent->node, "boot.conf"), &changed.hosts.vlan) != 0) {
-        return "error IO_ERROR the node's files cannot be written; has the host's disk room?\n";
-    }
-    agent->cluster = changed;
-    return "ok\n";
-}
-
 static const char *answer_keys(const struct agent *agent, const char *digest)
 {
     char own[DISK_KEY_DIGEST_DIGITS + 1];
@@ -361,10 +298,6 @@ static bool asked(void *context, const struct owner_request *request)
         agent_answer_end(agent, ticket, SIGKILL, "killed by `eidolon node kill`");
     } else if (strcmp(what, "lose-disk") == 0 || strcmp(what, "lose-disk keep") == 0) {
         answer_lose_disk(agent, ticket, strchr(what, ' ') != NULL);
-    } else if (strncmp(what, "set-sizes ", 10) == 0 || strncmp(what, "has-sizes ", 10) == 0) {
-        answer(agent, ticket, answer_sizes(agent, what + 10, what[0] == 's'));
-    } else if (strncmp(what, "set-vlan ", 9) == 0 || strncmp(what, "check-vlan ", 11) == 0) {
-        answer(agent, ticket, answer_vlan(agent, strchr(what, ' ') + 1, what[0] == 's'));
     } else if (strncmp(what, "has-keys ", 9) == 0) {
         answer(agent, ticket, answer_keys(agent, what + 9));
     } else if (strncmp(what, "events ", 7) == 0) {

@@ -172,7 +172,9 @@ static enum status open_disk(const struct cluster *cluster, struct world_source 
 static enum outcome resize(const struct cluster *cluster, unsigned node)
 {
     char path[NODE_PATH_BYTES];
-    TRY(agents_resize_node(cluster, node));
+    struct agent_change change;
+    TRY(node_settings_plan_resize(cluster, node, &change));
+    TRY(node_settings_send(cluster, node, &change));
     if (grow_boot_configuration(cluster, node) != 0 ||
         bundle_write(cluster, node, node_path(path, node, "kernel.elf")) != 0) {
         progress("the bundle of node %u keeps the sizes that it had", node);
@@ -247,7 +249,7 @@ const struct node_ops node_ops_hosts = {
     .write_first_disk = write_first_disk,
     .open_disk = open_disk,
     .resize = resize,
-    .check_sizes = agents_check_sizes,
+    .check_sizes = node_settings_check_sizes,
     .read_settings = node_settings_ask,
     .configure = node_settings_send,
     .find_kernel = find_kernel,

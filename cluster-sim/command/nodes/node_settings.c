@@ -64,16 +64,69 @@ enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
                               node);
 }
 
-enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
-                                const struct agent_change *change)
+static enum status configure(unsigned node, const struct agent_change *change)
 {
     char text[2 * sizeof *change];
-    TRY(background_process_need(cluster));
     sodium_bin2base64(text, sizeof text, (const uint8_t *)change, sizeof *change, BASE64);
     const enum status status =
         node_request(calls, node, COMMAND_AGENT_END_MS, "agent configure %s", text);
     explicit_bzero(text, sizeof text);
-    return status == STATUS_OK ? OUTCOME_OK : fail_request(node, "change");
+    return status;
+}
+
+enum outcome node_settings_send(const struct cluster *cluster, unsigned node,
+                                const struct agent_change *change)
+{
+    TRY(background_process_need(cluster));
+    return configure(node, change) == STATUS_OK ? OUTCOME_OK : fail_request(node, "change");
+}
+
+enum outcome node_settings_try(unsigned node, struct agent_change change, const char *verb)
+{
+    change.wanted.is_dry_run = 1;
+    if (configure(node, &change) != STATUS_OK) {
+        return outcome_fail(OUTCOME_FAILED, "%s refused: node %u: %s; nothing was changed", verb,
+                            node, calls->sentence);
+    }
+    if (strstr(calls->text, "staging short\n") != NULL) {
+        progress("warning: with these sizes, the disk of node %u has too little room left for "
+                 "`recover` of a full world; keep backups, or give the machine a larger disk",
+                 node);
+    }
+    return OUTCOME_OK;
+}
+
+/* A higher CPU level stays: another directory may have raised it. */
+static struct agent_settings with_sizes(struct agent_settings own, const struct cluster *sizes,
+                                        unsigned node)
+{
+    own.world_mib = sizes->world_memory_mib;
+    own.program_mib = sizes->program_mib;
+    own.disk_mib = sizes->disk_mib;
+    own.cores = cluster_cores(sizes);
+    own.cpu_level = own.cpu_level < sizes->cpu_level ? (uint8_t)sizes->cpu_level : own.cpu_level;
+    own.memory_mib = own.memory_mib != 0 ? cluster_node_memory_mib(sizes, node) : 0;
+    return own;
+}
+
+enum outcome node_settings_plan_resize(const struct cluster *sizes, unsigned node,
+                                       struct agent_change *change)
+{
+    TRY(node_settings_ask(sizes, node, &change->read));
+    change->wanted = with_sizes(change->read, sizes, node);
+    change->wanted.resizes = 1;
+    return OUTCOME_OK;
+}
+
+enum status node_settings_check_sizes(const struct cluster *cluster, unsigned node)
+{
+    struct agent_settings own;
+    if (node_request(calls, node, COMMAND_AGENT_END_MS, "agent settings all") != STATUS_OK ||
+        !decode(calls, &own)) {
+        return STATUS_STALE;
+    }
+    const struct agent_settings wanted = with_sizes(own, cluster, node);
+    return !own.lacks_sizes && memcmp(&own, &wanted, sizeof own) == 0 ? STATUS_OK : STATUS_STALE;
 }
 
 /* --- By the directory --- */
@@ -121,8 +174,8 @@ enum outcome node_settings_compare(const struct cluster *cluster, unsigned node,
 
 /* --- All nodes --- */
 
-/* Among equals the last one counts, which is an agent's. But hosts are not told of a time server
- * that has no revision. */
+/* Among equals the last one counts, which is an agent's. But hosts may lack a time server that was
+ * set while no agent answered. */
 static void note_newest(struct settings_survey *survey, const struct agent_settings *settings)
 {
     struct agent_settings *newest = &survey->newest;
@@ -175,7 +228,7 @@ void node_settings_survey(const struct cluster *cluster, node_set nodes,
     const struct agent_settings here = survey->newest;
     ask_agents(has_agents ? nodes : 0, survey);
     const uint64_t newest = survey->newest.network.revision;
-    /* A command before release 0.16 takes over a revision without its timers. */
+    /* A stored directory may have a revision without its timers. */
     survey->directory_lags =
         oldest < newest || (newest != 0 && member_needs_restart(&here, &survey->newest));
     FOR_EACH_NODE (node, survey->answered) {
@@ -280,7 +333,7 @@ enum outcome node_settings_keep(struct cluster *cluster, const struct agent_sett
 }
 
 /* Do all nodes that answer have the same sizes, which could follow the cluster's? Without a higher
- * revision, most must answer, and only a larger world cannot be the result of an edit. */
+ * revision, most must answer. */
 static bool find_new_sizes(const struct cluster *cluster, const struct settings_survey *survey,
                            bool is_thorough, struct cluster *sizes)
 {
@@ -288,8 +341,8 @@ static bool find_new_sizes(const struct cluster *cluster, const struct settings_
     unsigned memory_mib = 0;
     const bool is_revised = survey->directory_lags && first->network.revision != 0 &&
                             first->network.revision == survey->newest.network.revision;
-    bool agree = is_revised || (node_set_is_majority(survey->answered, cluster->members) &&
-                                (is_thorough || first->world_mib > cluster->world_memory_mib));
+    bool agree =
+        is_revised || (is_thorough && node_set_is_majority(survey->answered, cluster->members));
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
         agree &= memcmp(own, first, offsetof(struct agent_settings, needs_restart)) == 0;

@@ -15,6 +15,15 @@ MUST_CHECK enum outcome node_settings_read(const struct cluster *cluster, unsign
                                            struct agent_settings *settings);
 MUST_CHECK enum outcome node_settings_compare(const struct cluster *cluster, unsigned node,
                                               const struct agent_change *change);
+MUST_CHECK enum status node_settings_check_sizes(const struct cluster *cluster, unsigned node);
+
+/* Ask the node's agent, and make the change that gives it the sizes and the memory of `sizes`. */
+MUST_CHECK enum outcome node_settings_plan_resize(const struct cluster *sizes, unsigned node,
+                                                  struct agent_change *change);
+
+/* Would the agent accept this change? The command `verb` has changed nothing yet. */
+MUST_CHECK enum outcome node_settings_try(unsigned node, struct agent_change change,
+                                          const char *verb);
 
 struct settings_survey {
     node_set answered;
@@ -52,8 +61,8 @@ MUST_CHECK enum outcome node_settings_require_address(const struct cluster *clus
 
 /* Take over what was changed from another copy of the directory. Only agents that have answered for
  * `status` are asked. Prints what it does, and any failure.
- * `is_thorough`: also take sizes that have no higher revision, as after a `resize` of an earlier
- * release, which undoes an edit of them; and report nodes that lag. */
+ * `is_thorough`: also take sizes that have no higher revision, which undoes an edit of them; and
+ * report nodes that lag. */
 void node_settings_refresh(struct cluster *cluster, const struct cluster_status *status,
                            bool is_thorough);
 

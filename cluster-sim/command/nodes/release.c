@@ -63,6 +63,22 @@ enum outcome release_require_agents(const struct cluster *cluster, const char *c
     return OUTCOME_OK;
 }
 
+enum outcome release_require_upgraded(const struct cluster *cluster, const char *command)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        const char *release = agents_release(node);
+        if (release[0] != 0 &&
+            strverscmp(release, RELEASE_WORDS(RELEASE_MAJOR, RELEASE_MINOR, 0)) < 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "%s refused: the agent of node %u has release %s; nothing was "
+                                "changed; use that release's command, or upgrade first: install "
+                                "this release's package on all hosts, then: %s upgrade %s",
+                                command, node, release, command_name(), cluster->shown);
+        }
+    }
+    return OUTCOME_OK;
+}
+
 /* Asking takes seconds if a node hangs. The directory's copy of a kernel tells when it is due. */
 static bool has_old_nodes(const struct cluster *cluster)
 {

@@ -19,6 +19,11 @@ bool release_is_background_old(void);
 /* Refuse `command` if the agent on a host did when it was last asked. FAILED: reported. */
 MUST_CHECK enum outcome release_require_agents(const struct cluster *cluster, const char *command);
 
+/* Refuse `command`, which changes sizes or the VLAN, if an agent had the previous release when it
+ * was last asked. FAILED: reported. */
+MUST_CHECK enum outcome release_require_upgraded(const struct cluster *cluster,
+                                                 const char *command);
+
 /* Refuse `command` if any part does, unless it is one of the few that work with all releases.
  * It is cheap, and waits for no node, unless the directory shows an old kernel. Agents count if
  * they were asked before, as by a command that refreshes the directory. FAILED: reported. */

@@ -4,15 +4,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
-#include "cluster-sim/command/cluster/start.h"
-#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/disk.h"
 #include "replicate/agent/member.h"
-
-static const struct settings_change *restarting;
 
 enum outcome settings_change_read(const struct cluster *cluster, struct settings_change *change)
 {
@@ -43,6 +39,20 @@ static enum outcome fail_unfinished(const struct cluster *cluster,
                         node, why, command_name(), change->verb, cluster->shown, change->options);
 }
 
+enum outcome settings_change_check(const struct cluster *cluster,
+                                   const struct settings_change *change)
+{
+    FOR_EACH_NODE (node, cluster->members) {
+        struct agent_change next;
+        TRY(node_settings_ask(cluster, node, &next.read));
+        next.wanted = next.read;
+        member_copy_shared(&next.wanted, &change->target);
+        next.wanted.network.revision++;
+        TRY(node_settings_try(node, next, change->verb));
+    }
+    return OUTCOME_OK;
+}
+
 /* --- Storing --- */
 
 /* The low bits of a revision are random, so that two simultaneous changes have an order. */
@@ -51,7 +61,7 @@ static enum outcome revise(const struct cluster *cluster, struct settings_change
     const struct settings_survey *survey = &change->survey;
     struct boot_network *network = &change->target.network;
     uint16_t random = 0;
-    if (!placement_of(cluster)->has_agents || survey->answered != cluster->members) {
+    if (!placement_of(cluster)->has_agents || survey->answered == 0) {
         return OUTCOME_OK;
     }
     int error = secrets_draw_bytes(&random, sizeof random);
@@ -80,34 +90,12 @@ static enum outcome stop_for_address(struct cluster *cluster, const struct setti
     return node_ops(cluster)->halt_present(cluster, "stopped by `eidolon network set`", spared);
 }
 
-static enum outcome request(const struct cluster *cluster, const struct settings_change *change,
-                            unsigned node, const char *name, const char *value)
-{
-    static struct background_call call;
-    return node_request(&call, node, COMMAND_AGENT_END_MS, "agent %s %s", name, value) == STATUS_OK
-               ? OUTCOME_OK
-               : fail_unfinished(cluster, change, node, call.sentence);
-}
-
-/* The revision comes last, so an agent that has it has all the rest. */
 static enum outcome send_to(const struct cluster *cluster, const struct settings_change *change,
                             unsigned node)
 {
     const struct agent_settings *target = &change->target, *own = &change->survey.of[node];
-    const bool lags = node_set_has(change->survey.answered, node) &&
-                      own->network.revision != target->network.revision;
-    const struct node_status *about = &change->status.nodes[node];
-    char vlan[VLAN_TEXT_BYTES], server[TIME_SERVER_TEXT_BYTES];
     struct agent_change next;
-    if (change->sets == SETS_VLAN ||
-        (lags && memcmp(&own->network.vlan, &target->network.vlan, sizeof(struct vlan)) != 0)) {
-        TRY(request(cluster, change, node, "set-vlan", hosts_vlan_text(&cluster->hosts, vlan)));
-    }
-    if (change->sets == SETS_TIME_SERVER && node_is_bare_metal(about)) {
-        TRY(request(cluster, change, node, "set-time-server",
-                    time_server_text(&target->time_server, server)));
-    }
-    if (!lags) {
+    if (own->network.revision == target->network.revision) {
         return OUTCOME_OK;
     }
     TRY(node_settings_ask(cluster, node, &next.read));
@@ -119,7 +107,7 @@ static enum outcome send_to(const struct cluster *cluster, const struct settings
     if (node_settings_send(cluster, node, &next) != OUTCOME_OK) {
         return fail_unfinished(cluster, change, node, "see the error above");
     }
-    if (about->machine == MACHINE_MEDIUM && member_needs_restart(own, target)) {
+    if (change->status.nodes[node].machine == MACHINE_MEDIUM && member_needs_restart(own, target)) {
         progress("the ISO of node %u has the old network or timers, so it works only with the "
                  "present disk; replace it: %s image %s %u --iso FILE",
                  node, command_name(), cluster->shown, node);
@@ -136,7 +124,7 @@ static enum outcome store(struct cluster *cluster, struct settings_change *chang
     }
     TRY(stop_for_address(cluster, change));
     TRY(node_settings_keep(cluster, &change->target));
-    FOR_EACH_NODE (node, placement_of(cluster)->has_agents ? cluster->members : 0) {
+    FOR_EACH_NODE (node, placement_of(cluster)->has_agents ? change->survey.answered : 0) {
         const enum outcome outcome = send_to(cluster, change, node);
         first = first == OUTCOME_OK ? outcome : first;
     }
@@ -148,9 +136,13 @@ enum outcome settings_change_store(struct cluster *cluster, struct settings_chan
     if (rolling_is_interrupted()) {
         return outcome_fail(OUTCOME_FAILED, "interrupted; the nodes keep running as they are");
     }
-    if (!member_has_same_shared(&change->survey.newest, &change->target)) {
-        TRY(revise(cluster, change));
+    bool differs = !member_has_same_shared(&change->survey.newest, &change->target);
+    FOR_EACH_NODE (node, change->survey.answered) {
+        const struct agent_settings *own = &change->survey.of[node];
+        differs |= own->network.revision == change->target.network.revision &&
+                   !member_has_same_shared(own, &change->target);
     }
+    TRY(differs ? revise(cluster, change) : OUTCOME_OK);
     return store(cluster, change);
 }
 
@@ -164,14 +156,13 @@ enum outcome settings_change_revise(struct cluster *cluster, const char *verb, c
     if (settings_change_is_pending(&change)) {
         return OUTCOME_OK; /* `network set` raises it when it finishes */
     }
-    TRY(revise(cluster, &change));
+    TRY(change.survey.answered == cluster->members ? revise(cluster, &change) : OUTCOME_OK);
     return store(cluster, &change);
 }
 
 /* --- Restarting --- */
 
-/* A restart does not help a node whose agent is silent; require_done reports it. `set-vlan` does
- * not record that it needs one. */
+/* A restart does not help a node whose agent is silent; require_done reports it. */
 static bool has_settings(const struct rolling *rolling, unsigned node)
 {
     const char *vlan = rolling->status->nodes[node].vlan;
@@ -179,14 +170,14 @@ static bool has_settings(const struct rolling *rolling, unsigned node)
     struct settings_survey now;
     node_settings_survey(rolling->cluster, node_set_of(node), &now);
     return !now.of[node].needs_restart &&
-           (restarting->sets != SETS_VLAN || vlan[0] == 0 ||
+           (now.answered == 0 || vlan[0] == 0 ||
             strcmp(vlan, hosts_vlan_text(&rolling->cluster->hosts, wanted)) == 0);
 }
 
 static enum outcome require_done(const struct cluster *cluster,
                                  const struct settings_change *change)
 {
-    FOR_EACH_NODE (node, change->sets == SETS_VLAN ? change->survey.answered : cluster->members) {
+    FOR_EACH_NODE (node, cluster->members) {
         struct agent_settings settings;
         if (node_ops(cluster)->read_settings(cluster, node, &settings) != OUTCOME_OK ||
             settings.needs_restart || !member_has_same_shared(&settings, &change->target)) {
@@ -203,12 +194,7 @@ enum outcome settings_change_restart(struct cluster *cluster, struct settings_ch
                               .verb = change->verb,
                               .options = change->options,
                               .is_changed = has_settings};
-    restarting = change;
     status_collect(cluster, &change->status);
-    if (change->status.leader == 0 && change->sets != SETS_VLAN) {
-        TRY(start_cluster(cluster, START_WHILE_PROGRESS));
-        TRY(rolling_begin(cluster, &change->status, change->verb, NULL)); /* for the signals */
-    }
     const enum outcome outcome = rolling_run(&rolling);
     TRY(rolling.blamed != 0 ? fail_unfinished(cluster, change, rolling.blamed, rolling.reason)
                             : outcome);

@@ -4,7 +4,7 @@
  * The result gets a higher revision, and goes to the directory and then to all agents. A rolling
  * restart applies it. For a new address all nodes stop first, so that the world never has two.
  *
- * If an agent is silent, there is no new revision, and other directories do not follow.
+ * A silent agent lags until `network set` reaches it. If all are silent, there is no new revision.
  *
  * All functions work in the cluster's directory, and report their failures. */
 #ifndef EIDOLON_COMMAND_SETTINGS_CHANGE_H
@@ -15,8 +15,6 @@
 struct settings_change {
     const char *verb;
     char options[OPERATION_WORDS_BYTES]; /* as for operation_step */
-    /* Also sent to agents that cannot tell whether they have it. */
-    enum { SETS_OTHERS, SETS_VLAN, SETS_TIME_SERVER } sets;
     struct cluster_status status;
     struct settings_survey survey;
     struct agent_settings target;
@@ -27,11 +25,15 @@ struct settings_change {
 MUST_CHECK enum outcome settings_change_read(const struct cluster *cluster,
                                              struct settings_change *change);
 
+/* Would all agents accept `target`? Changes nothing. */
+MUST_CHECK enum outcome settings_change_check(const struct cluster *cluster,
+                                              const struct settings_change *change);
+
 /* Give all nodes `target` for their next start. The caller ends the operation. */
 MUST_CHECK enum outcome settings_change_store(struct cluster *cluster,
                                               struct settings_change *change);
 
-/* Restart the nodes that run with other settings, after rolling_begin. A stopped cluster starts. */
+/* Restart the nodes that run with other settings, after rolling_begin. */
 MUST_CHECK enum outcome settings_change_restart(struct cluster *cluster,
                                                 struct settings_change *change);
 

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/cluster/start.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/create.h"
@@ -279,6 +280,17 @@ static void report(const struct cluster *cluster, const struct arguments *argume
     }
 }
 
+static enum outcome apply(struct cluster *cluster)
+{
+    TRY(settings_change_store(cluster, &change));
+    status_collect(cluster, &change.status);
+    if (change.status.leader == 0) {
+        TRY(start_cluster(cluster, START_WHILE_PROGRESS));
+        TRY(rolling_begin(cluster, &change.status, VERB, NULL)); /* for the signals */
+    }
+    return settings_change_restart(cluster, &change);
+}
+
 static enum outcome run_network_set(struct cluster *cluster, const struct arguments *arguments)
 {
     const struct hosts_options options = {
@@ -311,16 +323,14 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
         }
     }
     TRY(goes_online && !has_agents ? connect_local(cluster) : OUTCOME_OK);
-    TRY(settings_change_store(cluster, &change));
-    TRY(settings_change_restart(cluster, &change));
+    TRY(apply(cluster));
     wanted.network = change.target.network;
     if (!member_has_same_shared(&wanted, &change.target)) {
         progress("all nodes tolerate both the old and the new timers; each restarts once more");
         TRY(settings_change_read(cluster, &change));
         TRY(plan_timers(cluster, arguments, &wanted));
         change.target = wanted;
-        TRY(settings_change_store(cluster, &change));
-        TRY(settings_change_restart(cluster, &change));
+        TRY(apply(cluster));
     }
     report(cluster, arguments);
     return operation_done(cluster, VERB);

@@ -23,7 +23,7 @@
 static const struct command_option step_option = {
     "--step", .help = "set the world's wall clock to the nodes' time now, forward or back"};
 
-static struct settings_change change = {.verb = "ntp", .sets = SETS_TIME_SERVER};
+static struct settings_change change = {.verb = "ntp"};
 
 /* As the user names it. */
 static const char *describe(struct time_server server, char text[TIME_SERVER_TEXT_BYTES])
@@ -34,7 +34,7 @@ static const char *describe(struct time_server server, char text[TIME_SERVER_TEX
     return time_server_text(&server, text);
 }
 
-/* A node that is down, or of a release that knows no time server, reads it when it starts. */
+/* A node that is down reads it when it starts. */
 static bool report(unsigned node, const struct time_server *server)
 {
     static struct background_call call;
@@ -86,9 +86,17 @@ static enum outcome set_server(struct cluster *cluster, const char *text)
     (void)snprintf(change.options, sizeof change.options, " %s", describe(server, shown));
     change.target.time_server = server;
     TRY(settings_change_store(cluster, &change));
-    FOR_EACH_NODE (node, cluster->members) {
-        if (qemu_running(node, NULL) && !report(node, &server)) {
+    FOR_EACH_NODE (node, change.survey.answered) {
+        if ((is_bare_metal(node) || qemu_running(node, NULL)) && !report(node, &server)) {
             fprintf(stderr, "node %u takes it when it starts next\n", node);
+        }
+    }
+    FOR_EACH_NODE (node, cluster->members & ~change.survey.answered) {
+        if (is_bare_metal(node)) {
+            return outcome_fail(OUTCOME_DEGRADED,
+                                "ntp stopped at node %u: its agent does not answer; when that is "
+                                "fixed: %s ntp %s%s",
+                                node, command_name(), cluster->shown, change.options);
         }
     }
     return operation_done(cluster, "ntp");

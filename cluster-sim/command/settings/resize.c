@@ -10,10 +10,10 @@
 #include "cluster-sim/command/disks/grow.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/network/node_request.h"
-#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/settings/change.h"
@@ -139,11 +139,6 @@ static enum outcome check(const struct cluster *cluster, const struct cluster *l
         return outcome_fail(OUTCOME_FAILED, "the world does not answer; look at: %s status %s",
                             command_name(), cluster->shown);
     }
-    if (!is_unresponsive && !status.system.memory_reported) {
-        return outcome_fail(OUTCOME_FAILED,
-                            "this world runs the code of an older release, which cannot use more "
-                            "memory; make a new cluster with --world-memory, and bring its files");
-    }
     if (cluster_quorum(cluster) == 1 &&
         !grow_keeps_disk(bytes_of(cluster->disk_mib), bytes_of(larger->disk_mib))) {
         return outcome_fail(OUTCOME_FAILED,
@@ -187,12 +182,12 @@ static enum outcome check_cpu_level(const struct cluster *cluster, const struct 
 /* Sizes cannot shrink again, so all bare-metal machines must agree before DIR changes. */
 static enum outcome check_machines(const struct cluster *larger, bool sets_memory)
 {
-    static struct cluster sizes;
-    sizes = *larger;
-    sizes.memory_mib = sets_memory ? sizes.memory_mib : 0;
-    FOR_EACH_NODE (node, sizes.members) {
+    FOR_EACH_NODE (node, larger->members) {
         if (node_is_bare_metal(&status.nodes[node])) {
-            TRY(agents_require_capacity(&sizes, node));
+            struct agent_change change;
+            TRY(node_settings_plan_resize(larger, node, &change));
+            change.wanted.memory_mib = sets_memory ? larger->memory_mib : 0;
+            TRY(node_settings_try(node, change, "resize"));
             if (sets_memory) {
                 progress("node %u uses all of its machine's RAM, whatever --memory says", node);
             }
@@ -325,21 +320,15 @@ static bool finds_leader(const struct cluster *cluster)
 /* The other sizes stay: a disk may have to be erased to grow, which needs a quorum. */
 static enum outcome change_memory_of(struct cluster *cluster, unsigned node)
 {
-    static struct cluster own;
-    struct agent_settings settings;
-    const bool has_agent = placement_of(cluster)->has_agents;
-    if (has_agent) {
-        TRY(node_ops(cluster)->read_settings(cluster, node, &settings));
-        own = *cluster;
-        own.world_memory_mib = settings.world_mib;
-        own.program_mib = settings.program_mib;
-        own.disk_mib = settings.disk_mib;
+    if (placement_of(cluster)->has_agents) { /* a local node takes its memory from DIR/cluster */
+        struct agent_change change;
+        TRY(node_settings_ask(cluster, node, &change.read));
+        change.wanted = change.read;
+        change.wanted.memory_mib = cluster_node_memory_mib(cluster, node);
+        TRY(node_settings_send(cluster, node, &change));
     }
     if (status.nodes[node].pid != 0) {
         TRY(lifecycle_node_stop(cluster, node));
-    }
-    if (has_agent) { /* a local node takes its memory from DIR/cluster */
-        TRY(node_ops(cluster)->resize(&own, node));
     }
     return status.state == CLUSTER_STOPPED || status.nodes[node].stays_down
                ? OUTCOME_OK
@@ -485,6 +474,7 @@ enum outcome resize_cluster(struct cluster *cluster, const struct resize_request
     /* Some nodes may have the new sizes already, from another directory. */
     TRY(rolling_begin(record.unfinished[OPERATION_SIZES][0] != '\0' ? &larger : cluster, &status,
                       "resize", is_only_memory(request) ? NULL : "it grows while it runs"));
+    TRY(release_require_upgraded(cluster, "resize"));
     const bool has_no_quorum =
         is_only_memory(request) && !status.undeployed && !finds_leader(cluster);
     if (!has_no_quorum) {

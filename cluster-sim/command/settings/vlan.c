@@ -8,25 +8,14 @@
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compat/micropython.h"
-#include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/placement.h"
 
-static struct settings_change change = {.verb = "vlan", .sets = SETS_VLAN};
+static struct settings_change change = {.verb = "vlan"};
 static char setting[VLAN_TEXT_BYTES];
-
-static enum outcome check_node(unsigned node)
-{
-    static struct background_call call;
-    if (node_request(&call, node, COMMAND_AGENT_END_MS, "agent check-vlan %s", setting) !=
-        STATUS_OK) {
-        return outcome_fail(OUTCOME_FAILED, "vlan failed at node %u: %s; nothing was changed", node,
-                            call.sentence);
-    }
-    return OUTCOME_OK;
-}
 
 /* A world that does not answer may be unreachable because of its present VLAN. */
 static enum outcome check_world(const struct cluster *cluster)
@@ -50,12 +39,11 @@ static enum outcome set_vlan(struct cluster *cluster, const char *text)
     TRY(hosts_parse_vlan(&hosts, text));
     (void)snprintf(change.options, sizeof change.options, " %s", hosts_vlan_text(&hosts, setting));
     TRY(rolling_begin(cluster, &change.status, "vlan", "its VLAN changes while it runs"));
-    FOR_EACH_NODE (node, cluster->members) {
-        TRY(check_node(node));
-    }
+    TRY(release_require_upgraded(cluster, "vlan"));
     TRY(hosts.vlan.id != 0 ? check_world(cluster) : OUTCOME_OK);
     TRY(settings_change_read(cluster, &change));
     change.target.network.vlan = hosts.vlan;
+    TRY(settings_change_check(cluster, &change));
     TRY(settings_change_store(cluster, &change));
     TRY(settings_change_restart(cluster, &change));
     return operation_done(cluster, "vlan");

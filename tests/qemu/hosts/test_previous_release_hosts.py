@@ -6,7 +6,7 @@ import compat
 import earlier_releases
 import lab
 import test_hosts
-from lab import OK
+from lab import FAILED, OK
 from sets import release
 
 PREVIOUS = earlier_releases.previous()
@@ -44,6 +44,9 @@ class PreviousReleaseOnHosts(test_hosts.Hosts):
         self.command(self.old, "start")
         terminal = self.terminal()
         terminal.send("count = 0\r")
+        self.assertExit(self.client.run(lab.EIDOLON, "resize", self.directory, "--size", "1G"),
+                        FAILED, "upgrade first")
+        self.command(lab.EIDOLON, "status")
         self.install(lab.EIDOLON)
         self.assert_counts_on(terminal, 1, str(PREVIOUS))
         self.command(lab.EIDOLON, "upgrade")

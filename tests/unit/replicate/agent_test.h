@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "include/agent_settings.h"
 #include "tests/unit/support/fake_agent.h"
 
 #define AGENT_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -68,6 +69,30 @@ static inline size_t decode_reply(void *buffer, size_t capacity)
                          0);
     }
     return bytes;
+}
+
+static inline struct agent_change read_settings(void)
+{
+    struct agent_settings now;
+    expect("agent settings all", "data ");
+    assert_int_equal(sodium_base642bin((uint8_t *)&now, sizeof now, fake.reply + 5,
+                                       strcspn(fake.reply + 5, "\n"), NULL, NULL, NULL,
+                                       sodium_base64_VARIANT_ORIGINAL),
+                     0);
+    return (struct agent_change){now, now};
+}
+
+static inline const char *configure_line(const struct agent_change *change)
+{
+    static char line[1024] = "agent configure ";
+    sodium_bin2base64(line + 16, sizeof line - 16, (const uint8_t *)change, sizeof *change,
+                      sodium_base64_VARIANT_ORIGINAL);
+    return line;
+}
+
+static inline void configure(const struct agent_change *change, const char *part)
+{
+    expect(configure_line(change), part);
 }
 
 static inline struct boot_owner_module booted_module(void)

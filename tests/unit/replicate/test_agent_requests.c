@@ -12,6 +12,30 @@ static_assert(BUILTIN_MEMORY_MIB_MIN >= COMMAND_NODE_MEMORY_MIB_KERNEL +
               "what a node on a host needs, and room for the agent");
 static_assert((int)BUILTIN_BITMAP_SHARE == (int)COMMAND_NODE_MEMORY_BITMAP_SHARE, "as on a host");
 
+static struct agent_change plan_sizes(unsigned world_mib, unsigned program_mib, unsigned disk_mib)
+{
+    struct agent_change change = read_settings();
+    change.wanted.resizes = 1;
+    change.wanted.world_mib = world_mib;
+    change.wanted.program_mib = program_mib;
+    change.wanted.disk_mib = disk_mib;
+    return change;
+}
+
+static void expect_change(struct agent_change change, const char *part)
+{
+    configure(&change, part);
+}
+
+static void expect_vlan(struct vlan vlan, bool is_dry_run, const char *part)
+{
+    struct agent_change change = read_settings();
+    change.wanted.network.vlan = vlan;
+    change.wanted.network.revision++;
+    change.wanted.is_dry_run = is_dry_run;
+    configure(&change, part);
+}
+
 static void test_agent_bad_request_changes_nothing(void **state)
 {
     (void)state;
@@ -31,23 +55,25 @@ static void test_agent_bad_request_changes_nothing(void **state)
         "agent monitor 00",
         "agent raw !",
         "agent disk 0",
-        "agent set-time-server 1.2.3.4",
-        "agent set-time-server 1.2.3.4:0",
     };
-    static const char *const refused[] = {
-        "agent set-vlan 0:192.168.20.5/24",  "agent set-vlan 4095:192.168.20.5/24",
-        "agent set-vlan 2:192.168.1.5/28",   "agent set-vlan 2:10.1.0.1/8",
-        "agent set-vlan 2:192.168.020.5/24", "agent set-vlan 2:192.168.20.255/24",
-        "agent set-sizes 32 0 256",          "agent set-sizes 32 33 256 128",
-        "agent set-sizes 32 0 256 127",      "agent set-sizes 128 0 256 128",
-        "agent has-sizes 31 0 256 128",
+    static const struct vlan refused[] = {
+        {0, 24, 0, {192, 168, 20, 5}}, {4095, 24, 0, {192, 168, 20, 5}},
+        {2, 28, 0, {192, 168, 1, 5}},  {2, 8, 0, {10, 1, 0, 1}},
+        {2, 24, 1, {192, 168, 20, 5}}, {2, 24, 0, {192, 168, 20, 255}},
     };
     for (size_t at = 0; at < sizeof invalid / sizeof invalid[0]; at++) {
         expect(invalid[at], "error INVALID");
     }
     for (size_t at = 0; at < sizeof refused / sizeof refused[0]; at++) {
-        expect(refused[at], "error REFUSED");
+        expect_vlan(refused[at], false, "error REFUSED");
     }
+    assert_non_null(builtin_parse_vlan("2:192.168.020.5/24", (uint8_t[4]){1}, ~0u, (uint8_t[4]){0},
+                                       &(struct vlan){0}));
+    expect_vlan((struct vlan){2, 24, 0, {192, 168, 20, 5}}, true, "ok\n");
+    expect_change(plan_sizes(32, 33, 128), "error REFUSED");
+    expect_change(plan_sizes(32, 0, 127), "error REFUSED");
+    expect_change(plan_sizes(128, 0, 128), "error REFUSED");
+    expect_change(plan_sizes(31, 0, 128), "error REFUSED");
     assert_non_null(strstr(fake_agent_send(&fake, "agent stop", "x", 1), "error INVALID"));
     assert_true(fake.node_runs);
     assert_int_equal(fake.writes, 0);
@@ -234,38 +260,38 @@ static void test_has_keys_compares_the_digest(void **state)
     expect("agent has-keys 00000000000000000000000000000000", "error STALE");
 }
 
-static void test_time_server_is_applied_and_kept(void **state)
+static void test_time_server_is_kept(void **state)
 {
     (void)state;
-    expect("agent set-time-server 192.168.0.1:123", "ok\n");
-    assert_string_equal(fake.node_line, "time-server 192.168.0.1:123");
+    struct agent_change change = read_settings();
+    change.wanted.time_server = (struct time_server){{192, 168, 0, 1}, 123};
+    change.wanted.network.revision++;
+    configure(&change, "ok\n");
     power_cycle(FAKE_AGENT_DROP_ALL);
     assert_int_equal(vlan_number_of(booted_module().config.time_server), 0xc0a80001);
     assert_int_equal(booted_module().config.time_server_port[0], 123);
-    expect("agent set-time-server none", "ok\n");
-    power_cycle(FAKE_AGENT_DROP_ALL);
-    assert_int_equal(booted_module().config.time_server_port[0], 0);
 }
 
-static void resize(const char *line)
+static void resize(struct agent_change change)
 {
     fake.disk[0] = 1;
-    expect(line, "error BUSY");
+    configure(&change, "error BUSY");
     expect("agent stop", "ok\n");
-    expect(line, "ok\n");
+    configure(&change, "ok\n");
+    assert_true(read_settings().read.lacks_sizes);
     expect("agent start", "ok\n");
     power_cycle(FAKE_AGENT_DROP_ALL);
+    const struct agent_settings now = read_settings().read;
+    assert_true(member_has_same_sizes(&now, &change.wanted));
+    assert_false(now.lacks_sizes);
 }
 
 static void test_sizes_erase_only_a_store_that_cannot_grow(void **state)
 {
     (void)state;
-    resize("agent set-sizes 256 0 512 769");
-    expect("agent has-sizes 256 0 512 769", "ok\n");
+    resize(plan_sizes(256, 0, 769));
     assert_int_equal(fake.disk[0], 0);
-    expect("agent has-sizes 300 260 512 1024", "error STALE");
-    resize("agent set-sizes 300 260 512 1024");
-    expect("agent has-sizes 300 260 512 1024", "ok\n");
+    resize(plan_sizes(300, 260, 1024));
     assert_int_equal(fake.disk[0], 1);
 }
 
@@ -274,39 +300,52 @@ static void test_sizes_carry_the_cores(void **state)
     enum { BYTE = 348 }; /* docs/formats.md */
     size_t bytes;
     (void)state;
-    expect("agent has-sizes 32 0 0 128 0", "error REFUSED");
-    expect("agent has-sizes 32 0 0 128 17", "error REFUSED");
-    resize("agent set-sizes 32 0 0 128 16");
+    struct agent_change change = plan_sizes(32, 0, 128);
+    change.wanted.cores = 0;
+    configure(&change, "error REFUSED");
+    change.wanted.cores = 17;
+    configure(&change, "error REFUSED");
+    change.wanted.cores = 16;
+    resize(change);
     assert_int_equal(((const uint8_t *)builtin_agent_module(fake.agent, &bytes))[BYTE], 0xf0);
-    expect("agent has-sizes 32 0 0 128 16", "ok\n");
-    expect("agent has-sizes 32 0 0 128", "error STALE");
-    resize("agent set-sizes 32 0 0 128");
-    expect("agent has-sizes 32 0 0 128 1", "ok\n");
+    change = plan_sizes(32, 0, 128);
+    change.wanted.cores = 1;
+    resize(change);
 }
 
 static void test_sizes_raise_the_cpu_level_and_never_lower_it(void **state)
 {
     (void)state;
-    expect("agent has-sizes 32 0 0 128 1 2", "error REFUSED");
-    expect("agent has-sizes 32 0 0 128 1 1", "error STALE");
-    resize("agent set-sizes 32 0 0 128 1 1");
-    resize("agent set-sizes 32 0 0 128 2");
-    expect("agent has-sizes 32 0 0 128 2 1", "ok\n");
-    expect("agent has-sizes 32 0 0 128 2 0", "error REFUSED");
+    struct agent_change change = plan_sizes(32, 0, 128);
+    change.wanted.cpu_level = BOOT_CPU_V3 + 1;
+    configure(&change, "error REFUSED");
+    change.wanted.cpu_level = BOOT_CPU_V3;
+    resize(change);
+    change = plan_sizes(32, 0, 128);
+    change.wanted.cpu_level = BOOT_CPU_V2;
+    configure(&change, "error REFUSED");
+}
+
+static void try_sizes(unsigned memory_mib, unsigned disk_mib, const char *reply)
+{
+    struct agent_change change = plan_sizes(64, 0, disk_mib);
+    change.wanted.memory_mib = memory_mib;
+    change.wanted.is_dry_run = 1;
+    assert_memory_equal(fake_agent_ask(&fake, configure_line(&change)), reply, strlen(reply));
 }
 
 static void test_sizes_beyond_the_machine_are_refused(void **state)
 {
     (void)state;
-    assert_string_equal(fake_agent_ask(&fake, "agent check-sizes 64 0 384 512"), "ok\n");
-    expect("agent check-sizes 64 0 384 1024", "staging short\nok\n");
-    expect("agent check-sizes 64 0 512 1024", "error NO_MEMORY");
-    expect("agent check-sizes 64 0 0 1025", "error NO_SPACE");
+    try_sizes(384, 512, "ok\n");
+    try_sizes(384, 1024, "staging short\nok\n");
+    try_sizes(512, 1024, "error NO_MEMORY");
+    try_sizes(0, 1025, "error NO_SPACE");
     assert_int_equal(fake.writes, 0);
     expect("agent stop", "ok\n");
-    expect("agent set-sizes 64 0 256 1025", "error NO_SPACE");
+    expect_change(plan_sizes(64, 0, 1025), "error NO_SPACE");
     fake.platform.memory_bytes = 190 << 20;
-    expect("agent set-sizes 64 0 256 1024", "error NO_MEMORY");
+    expect_change(plan_sizes(64, 0, 1024), "error NO_MEMORY");
 }
 
 static void test_sizes_never_erase_the_only_copy(void **state)
@@ -316,7 +355,7 @@ static void test_sizes_never_erase_the_only_copy(void **state)
     member_update_checksums(&fake.module);
     fake_agent_boot(&fake);
     expect("agent stop", "ok\n");
-    expect("agent set-sizes 64 0 256 1024", "only copy");
+    expect_change(plan_sizes(64, 0, 1024), "only copy");
 }
 
 int main(void)
@@ -337,7 +376,7 @@ int main(void)
         AGENT_TEST(test_backup_of_another_kind_ends_files_only_for_good),
         AGENT_TEST(test_backup_time_is_kept),
         AGENT_TEST(test_has_keys_compares_the_digest),
-        AGENT_TEST(test_time_server_is_applied_and_kept),
+        AGENT_TEST(test_time_server_is_kept),
         AGENT_TEST(test_sizes_erase_only_a_store_that_cannot_grow),
         AGENT_TEST(test_sizes_carry_the_cores),
         AGENT_TEST(test_sizes_raise_the_cpu_level_and_never_lower_it),

@@ -3,8 +3,6 @@
 #include "tests/unit/replicate/agent_test.h"
 
 #define SEED "the identity seed"
-enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };
-
 static struct roster roster;
 
 static void sign(uint64_t generation, const char *holder, const char *admin, const char *signer)
@@ -36,23 +34,6 @@ static uint64_t booted_generation(void)
     size_t bytes;
     const struct builtin_full_module *module = builtin_agent_module(fake.agent, &bytes);
     return bytes == sizeof *module ? module->roster.head.generation : 0;
-}
-
-static struct agent_change read_settings(void)
-{
-    struct agent_settings now;
-    expect("agent settings all", "data ");
-    assert_int_equal(sodium_base642bin((uint8_t *)&now, sizeof now, fake.reply + 5,
-                                       strcspn(fake.reply + 5, "\n"), NULL, NULL, NULL, BASE64),
-                     0);
-    return (struct agent_change){now, now};
-}
-
-static void configure(const struct agent_change *change, const char *part)
-{
-    char line[1024] = "agent configure ";
-    sodium_bin2base64(line + 16, sizeof line - 16, (const uint8_t *)change, sizeof *change, BASE64);
-    expect(line, part);
 }
 
 static void stage_seed(void)

@@ -5,9 +5,10 @@
 
 static const char *set_vlan(unsigned id)
 {
-    char line[64];
-    (void)snprintf(line, sizeof line, "agent set-vlan %u:192.168.20.5/24", id);
-    return fake_agent_ask(&fake, line);
+    struct agent_change change = read_settings();
+    change.wanted.network.vlan = (struct vlan){(uint16_t)id, 24, 0, {192, 168, 20, 5}};
+    change.wanted.network.revision++;
+    return fake_agent_ask(&fake, configure_line(&change));
 }
 
 static unsigned vlan_after_power_cycle(uint64_t seed)
@@ -77,7 +78,7 @@ static void test_settings_unreadable_are_not_overwritten(void **state)
     fake_agent_boot(&fake);
     fake.bad.bytes = 0;
     expect("agent status", "state failed pid 0 reason its settings cannot be read");
-    expect("agent set-vlan none", "error IO_ERROR");
+    assert_non_null(strstr(set_vlan(2), "error IO_ERROR"));
     builtin_agent_retry(fake.agent);
     fake_agent_run(&fake, BUILTIN_REBOOT_MS_MAX);
     assert_true(fake.has_rebooted);
@@ -156,8 +157,11 @@ static void test_settings_without_a_region_are_refused(void **state)
     (void)state;
     fake.platform.layout.state.bytes = 0;
     fake_agent_boot(&fake);
-    expect("agent check-vlan none", "error UNSUPPORTED");
-    expect("agent check-sizes 32 0 0 128", "error UNSUPPORTED");
+    struct agent_change change = read_settings();
+    change.wanted.is_dry_run = 1;
+    configure(&change, "error UNSUPPORTED");
+    change.wanted.resizes = 1;
+    configure(&change, "error UNSUPPORTED");
     expect("agent monitor none", "error UNSUPPORTED");
     expect("agent stop", "ok\n");
     expect("agent status", "until its machine reboots");

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/nodes/hosts/check.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "include/agent_settings.h"
@@ -185,6 +186,7 @@ static enum outcome run_job(struct cluster *cluster, const struct set_request *r
         is_changed = true;
     }
     if (restarts) {
+        TRY(release_require_upgraded(cluster, "node set"));
         TRY(record_restart(cluster, request));
     }
     if (is_changed) {

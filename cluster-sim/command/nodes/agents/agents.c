@@ -224,50 +224,6 @@ enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, c
                  strcmp(verb, "leave") == 0 ? "stop" : verb);
 }
 
-/* Without a CPU level, the agent keeps its own: another directory may have raised it. */
-enum status agents_request_sizes(const struct cluster *sizes, unsigned node, const char *verb,
-                                 unsigned within_ms)
-{
-    char line[80];
-    const int used =
-        snprintf(line, sizeof line, "agent %s %u %u %u %u %u", verb, sizes->world_memory_mib,
-                 sizes->program_mib, cluster_node_memory_mib(sizes, node), sizes->disk_mib,
-                 cluster_cores(sizes));
-    if (sizes->cpu_level != BOOT_CPU_V2) {
-        (void)snprintf(line + used, sizeof line - (size_t)used, " %u", sizes->cpu_level);
-    }
-    return request(node, line, within_ms);
-}
-
-static enum status request_sizes(const struct cluster *sizes, unsigned node, const char *verb)
-{
-    return agents_request_sizes(sizes, node, verb, COMMAND_AGENT_END_MS);
-}
-
-enum outcome agents_resize_node(const struct cluster *cluster, unsigned node)
-{
-    return judge(node, request_sizes(cluster, node, "set-sizes"), "resize");
-}
-
-enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node)
-{
-    if (request_sizes(sizes, node, "check-sizes") != STATUS_OK) {
-        return outcome_fail(OUTCOME_FAILED, "resize refused: node %u: %s; nothing was changed",
-                            node, calls[node - 1].sentence);
-    }
-    if (strstr(calls[node - 1].text, "staging short\n") != NULL) {
-        progress("warning: with these sizes, the disk of node %u has too little room left for "
-                 "`recover` of a full world; keep backups, or give the machine a larger disk",
-                 node);
-    }
-    return OUTCOME_OK;
-}
-
-enum status agents_check_sizes(const struct cluster *cluster, unsigned node)
-{
-    return request_sizes(cluster, node, "has-sizes") == STATUS_OK ? STATUS_OK : STATUS_STALE;
-}
-
 unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
                             enum status replies[COMMAND_NODES_MAX + 1])
 {

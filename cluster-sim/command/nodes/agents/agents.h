@@ -50,16 +50,6 @@ void agents_skip_boot_on(const volatile sig_atomic_t *flag);
 MUST_CHECK enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node,
                                             const char *verb);
 
-/* Send a request of include/agent.h that takes sizes. */
-MUST_CHECK enum status agents_request_sizes(const struct cluster *sizes, unsigned node,
-                                            const char *verb, unsigned within_ms);
-/* Resize a stopped node to the sizes of `cluster`. FAILED, TIMED_OUT: reported. */
-MUST_CHECK enum outcome agents_resize_node(const struct cluster *cluster, unsigned node);
-/* Can a bare-metal node's disk and RAM hold these sizes? FAILED: no, or unknown; reported. */
-MUST_CHECK enum outcome agents_require_capacity(const struct cluster *sizes, unsigned node);
-/* As check_sizes of struct node_ops. */
-MUST_CHECK enum status agents_check_sizes(const struct cluster *cluster, unsigned node);
-
 /* Upload a kernel for the node's next start. FAILED, TIMED_OUT: reported; the old one stays. */
 MUST_CHECK enum outcome agents_give_kernel(const struct cluster *cluster, unsigned node,
                                            const char *path);

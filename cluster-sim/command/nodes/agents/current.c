@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
@@ -14,60 +13,24 @@
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
-#include "cluster-sim/command/state/sizes.h"
 
 #define SUSPENDED "is suspended, as it has the world from before a `recover`; nothing was changed"
-
-static struct background_call call;
-
-static enum status ask(unsigned node, const char *line)
-{
-    return node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent %s", line);
-}
-
-static enum status ask_sizes(const struct cluster *sizes, unsigned node)
-{
-    return agents_request_sizes(sizes, node, "has-sizes", COMMAND_MANAGEMENT_DEADLINE_MS);
-}
-
-/* Has the node run on its disk ever since `about` was collected? */
-static bool has_kept_running(const struct cluster *cluster, unsigned node,
-                             const struct node_status *about)
-{
-    static struct cluster_status now;
-    status_collect(cluster, &now);
-    return now.nodes[node].pid == about->pid && strcmp(now.nodes[node].disk_state, "ok") == 0;
-}
-
-/* An interrupted `resize` of an earlier release has changed DIR/cluster, but not the bundles of the
- * nodes that it did not reach. A node that is down, or refuses its disk, never confirms its sizes. */
-static bool has_other_sizes(const struct cluster *cluster, unsigned node,
-                            const struct node_status *about, bool is_resizing)
-{
-    static struct bundle bundle;
-    char name[COMMAND_HOST_NAME_BYTES_MAX + 8];
-    const enum status answer = ask_sizes(cluster, node);
-    if (answer != STATUS_STALE || strcmp(about->disk_state, "ok") != 0) {
-        /* An agent also refuses a memory that only earlier releases allowed. */
-        return answer == STATUS_REFUSED && cluster->memory_mib >= sizes_memory_mib_least(cluster);
-    }
-    if (is_resizing || cluster->member[node - 1].memory_mib != 0 ||
-        cluster->member[node - 1].cores != 0) {
-        return false;
-    }
-    const bool is_unreached =
-        bundle_read(bundle_name(cluster, node, name), &bundle) == OUTCOME_OK &&
-        ask_sizes(&bundle.cluster, node) == STATUS_OK;
-    bundle_free(&bundle);
-    return !is_unreached && has_kept_running(cluster, node, about);
-}
 
 /* An agent that accepts us has its identity from this directory, and `recover` gives new keys to
  * all such agents. So if the keys differ, the host's are the newer ones. */
 static bool has_other_keys(unsigned node)
 {
-    char line[sizeof "has-keys " + DISK_KEY_DIGEST_DIGITS] = "has-keys ";
-    return disk_read_key_digest(node, line + strlen(line)) == 0 && ask(node, line) == STATUS_STALE;
+    static struct background_call call;
+    char digest[DISK_KEY_DIGEST_DIGITS + 1];
+    return disk_read_key_digest(node, digest) == 0 &&
+           node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent has-keys %s", digest) ==
+               STATUS_STALE;
+}
+
+/* The revision rises only when a `resize` ends, but these never shrink. */
+static bool has_larger_sizes(const struct cluster *cluster, const struct agent_settings *own)
+{
+    return own->world_mib > cluster->world_memory_mib || own->disk_mib > cluster->disk_mib;
 }
 
 /* Unless it was rolled back since: then it is suspended, and the directory is not to blame. */
@@ -91,35 +54,32 @@ static enum outcome refuse_suspended(const struct cluster *cluster, const struct
 
 /* `sends_bundles`: they would apply an unfinished change to all nodes at once. */
 static enum outcome require_settings(const struct cluster *cluster,
-                                     const struct cluster_status *status, const char *what,
-                                     bool sends_bundles, bool is_resizing)
+                                     const struct settings_survey *survey, const char *what,
+                                     bool sends_bundles)
 {
-    struct settings_survey survey;
-    node_set asked = node_settings_reachable(cluster, status);
-    FOR_EACH_NODE (node, cluster->members) {
-        asked &= status_is_suspended(status, node) ? ~node_set_of(node) : asked;
-    }
-    node_settings_survey(cluster, asked, &survey);
-    if (survey.directory_lags && strcmp(what, "network set") != 0) {
+    if (survey->directory_lags && strcmp(what, "network set") != 0) {
         return outcome_fail(
             OUTCOME_FAILED,
-            "%s refused: the directory %s is out of date: the nodes have another "
-            "network, or other settings; nothing was changed; update it: %s status %s",
+            "%s refused: the directory %s is out of date: the nodes have other sizes, another "
+            "network or other settings; nothing was changed; update it: %s status %s",
             what, cluster->shown, command_name(), cluster->shown);
     }
     if (!sends_bundles) {
         return OUTCOME_OK;
     }
     /* A lost node must be replaced before the change can finish. */
-    if (survey.lagging != 0 && survey.answered == cluster->members && strcmp(what, "deploy") == 0) {
+    if (survey->lagging != 0 && survey->answered == cluster->members &&
+        strcmp(what, "deploy") == 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s refused: a change of settings is unfinished; first: %s network "
                             "set %s",
                             what, command_name(), cluster->shown);
     }
-    bool is_edited = survey.answered != 0 && !is_resizing;
-    FOR_EACH_NODE (node, survey.answered) {
-        const struct agent_settings *own = &survey.of[node];
+    bool is_edited =
+        survey->answered != 0 &&
+        !operation_is_unfinished(cluster, survey->answered, OPERATION_SIZES);
+    FOR_EACH_NODE (node, survey->answered) {
+        const struct agent_settings *own = &survey->of[node];
         is_edited &= own->disk_mib != cluster->disk_mib ||
                      (own->memory_mib != 0 && cluster->member[node - 1].memory_mib == 0 &&
                       own->memory_mib != cluster->memory_mib);
@@ -137,8 +97,12 @@ enum outcome agents_require_current(const struct cluster *cluster,
                                     const struct cluster_status *status, const char *what,
                                     bool sends_kept_kernel)
 {
-    const bool is_resizing =
-        operation_is_unfinished(cluster, node_settings_reachable(cluster, status), OPERATION_SIZES);
+    struct settings_survey survey;
+    node_set asked = node_settings_reachable(cluster, status);
+    FOR_EACH_NODE (node, cluster->members) {
+        asked &= status_is_suspended(status, node) ? ~node_set_of(node) : asked;
+    }
+    node_settings_survey(cluster, asked, &survey);
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
         char kernel[NODE_PATH_BYTES];
@@ -155,7 +119,7 @@ enum outcome agents_require_current(const struct cluster *cluster,
         }
         if (has_other_keys(node)) {
             difference = "other keys (`recover`)";
-        } else if (has_other_sizes(cluster, node, about, is_resizing)) {
+        } else if (has_larger_sizes(cluster, &survey.of[node])) {
             difference = "other sizes (`resize`; `status` fetches them)";
         } else if (sends_kept_kernel && about->answered &&
                    !kernel_may_be_release(node_path(kernel, node, "kernel.elf"), about->release)) {
@@ -185,5 +149,5 @@ enum outcome agents_require_current(const struct cluster *cluster,
                 difference, node, node, hosts_node_directory(cluster->id, node, directory));
         }
     }
-    return require_settings(cluster, status, what, sends_kept_kernel, is_resizing);
+    return require_settings(cluster, &survey, what, sends_kept_kernel);
 }
