@@ -15,7 +15,7 @@ static bool has_same_key(const struct boot_config *one, const struct boot_config
     return memcmp(one->sealing_key, other->sealing_key, sizeof one->sealing_key) == 0;
 }
 
-/* An interrupted `recover` or `world renew` has left these very keys here. */
+/* An interrupted `recover` has left these very keys here. */
 static bool is_waiting(unsigned node, const struct boot_config *offered)
 {
     char file[NODE_PATH_BYTES], path[NODE_PATH_BYTES + sizeof NODE_DIRECTORY_NEXT];

@@ -7,7 +7,8 @@
  *   sizes  it has a larger world or disk, which only grow: a `resize` was interrupted
  *   keys   it has a new identity and a blank first disk: `recover` assumed that this host was lost
  *
- * That holds for the bundles of all releases. The roster and the settings have counters. */
+ * The roster and the settings have counters, but that of the settings rises only when a `resize`
+ * ends. */
 #ifndef EIDOLON_COMMAND_STALE_BUNDLE_H
 #define EIDOLON_COMMAND_STALE_BUNDLE_H
 

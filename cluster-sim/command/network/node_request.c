@@ -36,3 +36,12 @@ enum status node_request(struct background_call *call, unsigned node, unsigned w
     background_calls_wait(call, 1, clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
     return call->status;
 }
+
+void node_request_all(struct background_call calls[COMMAND_NODES_MAX], node_set nodes,
+                      unsigned within_ms, const char *line)
+{
+    FOR_EACH_NODE (node, nodes) {
+        node_request_start(&calls[node - 1], node, within_ms, "%s", line);
+    }
+    background_calls_wait_nodes(calls, nodes, clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
+}

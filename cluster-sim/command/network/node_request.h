@@ -16,4 +16,8 @@ __attribute__((format(printf, 4, 5))) void node_request_start(struct background_
                                                               unsigned node, unsigned within_ms,
                                                               const char *format, ...);
 
+/* Send `line` to all `nodes` at once, and wait for their answers. Node 1's is the first call. */
+void node_request_all(struct background_call calls[COMMAND_NODES_MAX], node_set nodes,
+                      unsigned within_ms, const char *line);
+
 #endif

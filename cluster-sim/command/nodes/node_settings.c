@@ -191,12 +191,7 @@ static void note_newest(struct settings_survey *survey, const struct agent_setti
 
 static void ask_agents(node_set nodes, struct settings_survey *survey)
 {
-    FOR_EACH_NODE (node, nodes) {
-        node_request_start(&calls[node - 1], node, COMMAND_MANAGEMENT_DEADLINE_MS,
-                           "agent settings all");
-    }
-    background_calls_wait_nodes(
-        calls, nodes, clock_ms() + COMMAND_MANAGEMENT_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    node_request_all(calls, nodes, COMMAND_MANAGEMENT_DEADLINE_MS, "agent settings all");
     FOR_EACH_NODE (node, nodes) {
         if (decode(&calls[node - 1], &survey->of[node])) {
             survey->answered |= node_set_of(node);

@@ -100,16 +100,6 @@ static void make_safe(char *text, size_t bytes)
     }
 }
 
-static void ask_agents(struct background_call calls[COMMAND_NODES_MAX], node_set nodes,
-                       const char *request)
-{
-    FOR_EACH_NODE (node, nodes) {
-        node_request_start(&calls[node - 1], node, COMMAND_STATUS_DEADLINE_MS, "%s", request);
-    }
-    background_calls_wait_nodes(calls, nodes,
-                                clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
-}
-
 static bool decode(const struct background_call *call, struct agent_operation *record,
                    unsigned *lease_ms)
 {
@@ -132,7 +122,7 @@ static void read_view(const struct cluster *cluster, node_set nodes, struct view
     *view = (struct view){.holder = identify_directory(), .oldest = UINT64_MAX};
     const bool has_file = operation_file_read(newest) == 0;
     nodes = placement_of(cluster)->has_agents ? nodes : 0;
-    ask_agents(calls, nodes, "agent operation");
+    node_request_all(calls, nodes, COMMAND_STATUS_DEADLINE_MS, "agent operation");
     FOR_EACH_NODE (node, nodes) {
         unsigned lease_ms;
         if (decode(&calls[node - 1], &record, &lease_ms)) {
@@ -311,7 +301,8 @@ static void *renew(void *context)
     (void)snprintf(request, sizeof request, "agent operation renew %" PRIu64, claim->holder);
     for (;;) {
         sleep_ms(RENEW_MS);
-        ask_agents(claim->calls, node_set_up_to(COMMAND_NODES_MAX), request);
+        node_request_all(claim->calls, node_set_up_to(COMMAND_NODES_MAX),
+                         COMMAND_STATUS_DEADLINE_MS, request);
     }
 }
 
@@ -354,7 +345,7 @@ static enum outcome add_claim(const struct cluster *cluster)
 static enum outcome refuse_running(const struct cluster *cluster, const char *verb,
                                    const struct agent_operation *record)
 {
-    const bool is_known = record->holder != 0; /* not of an earlier release */
+    const bool is_known = record->holder != 0;
     return outcome_fail(OUTCOME_FAILED,
                         "%s refused: another change of %s is in progress%s%s%s%s; wait for it or "
                         "end it, then try again",

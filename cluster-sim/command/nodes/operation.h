@@ -1,8 +1,7 @@
 /* The operation in progress: a command that changes a cluster in several steps.
  *
- * 1. One runs at a time. It holds DIR/upgrade.lock, as earlier releases do, and the record
- *    (include/agent_operation.h) names its directory. Other directories see it by a lease on the
- *    agents, which a thread renews.
+ * 1. One runs at a time. It holds DIR/upgrade.lock, and the record (include/agent_operation.h)
+ *    names its directory. Other directories see it by a lease on the agents, which a thread renews.
  * 2. The record changes by compare-and-swap on each agent that answers, in the order of the nodes.
  *    So of two commands that reach a common agent, at most one gets it. No majority is needed.
  * 3. Before its first change, a command records the words that finish it. They stay until it

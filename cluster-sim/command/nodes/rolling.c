@@ -129,13 +129,10 @@ static enum outcome refuse_drained(const struct cluster *cluster,
 static void suspend_spares(const struct cluster *cluster, unsigned seconds)
 {
     static struct background_call calls[COMMAND_NODES_MAX];
-    const node_set nodes = cluster->spares != 0 ? cluster->members : 0;
-    FOR_EACH_NODE (node, nodes) {
-        node_request_start(&calls[node - 1], node, COMMAND_STATUS_DEADLINE_MS,
-                           "roster suspend-spare %u", seconds);
-    }
-    background_calls_wait_nodes(calls, nodes,
-                                clock_ms() + COMMAND_STATUS_DEADLINE_MS + COMMAND_AGENT_MARGIN_MS);
+    char line[48];
+    (void)snprintf(line, sizeof line, "roster suspend-spare %u", seconds);
+    node_request_all(calls, cluster->spares != 0 ? cluster->members : 0, COMMAND_STATUS_DEADLINE_MS,
+                     line);
 }
 
 static enum outcome fail_interrupted(const struct rolling *rolling)

@@ -16,16 +16,6 @@
 static struct background_call calls[COMMAND_NODES_MAX];
 static char releases[COMMAND_NODES_MAX + 1][STATUS_WORD_BYTES];
 
-/* The same request to all agents, answered or not when it returns. */
-static void ask_all(const struct cluster *cluster, const char *line, unsigned within_ms)
-{
-    FOR_EACH_NODE (node, cluster->members) {
-        node_request_start(&calls[node - 1], node, within_ms, "%s", line);
-    }
-    background_calls_wait_nodes(calls, cluster->members,
-                                clock_ms() + within_ms + COMMAND_AGENT_MARGIN_MS);
-}
-
 /* --- Are they up? --- */
 
 /* `qemu state WORD pid N reason TEXT` */
@@ -117,9 +107,19 @@ static void take_bundle(const struct cluster *cluster, unsigned node, struct nod
     }
 }
 
+static void note_silence(struct node_status *about, unsigned node, const char *why)
+{
+    about->host_silent = true;
+    about->pid = 0;
+    about->machine = machine_kind_recall(node);
+    about->never_seen = !bundle_node_is_known(node);
+    about->is_replaced = bundle_replaces_disk(node);
+    text_copy(about->absence, sizeof about->absence, why);
+}
+
 void agents_collect(const struct cluster *cluster, struct cluster_status *status)
 {
-    ask_all(cluster, "agent status", COMMAND_STATUS_DEADLINE_MS);
+    node_request_all(calls, cluster->members, COMMAND_STATUS_DEADLINE_MS, "agent status");
     FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
@@ -131,11 +131,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         about->awaits_first_disk = false;
         releases[node][0] = 0;
         if (about->host_silent) {
-            about->pid = 0;
-            about->machine = machine_kind_recall(node);
-            about->never_seen = !bundle_node_is_known(node);
-            about->is_replaced = bundle_replaces_disk(node);
-            text_copy(about->absence, sizeof about->absence, call->sentence);
+            note_silence(about, node, call->sentence);
             continue;
         }
         (void)sscanf(call->text, AGENT_RELEASE_PREFIX "%31s", releases[node]);
@@ -162,7 +158,7 @@ enum outcome agents_send_monitor(const struct cluster *cluster,
     enum outcome outcome = OUTCOME_OK;
     format_hex(public_key, IDENTITY_PUBLIC_BYTES, digits);
     (void)snprintf(line, sizeof line, "agent monitor %s", digits);
-    ask_all(cluster, line, COMMAND_MANAGEMENT_DEADLINE_MS);
+    node_request_all(calls, cluster->members, COMMAND_MANAGEMENT_DEADLINE_MS, line);
     FOR_EACH_NODE (node, cluster->members) {
         if (calls[node - 1].status == STATUS_STALE) {
             return outcome_fail(OUTCOME_FAILED,
@@ -183,45 +179,30 @@ enum outcome agents_send_monitor(const struct cluster *cluster,
 
 void agents_note_backup(const struct cluster *cluster, bool is_file)
 {
-    ask_all(cluster, is_file ? "agent backup file" : "agent backup", COMMAND_STATUS_DEADLINE_MS);
+    node_request_all(calls, cluster->members, COMMAND_STATUS_DEADLINE_MS,
+                     is_file ? "agent backup file" : "agent backup");
 }
 
 void agents_unasked(const struct cluster *cluster, struct cluster_status *status)
 {
     FOR_EACH_NODE (node, cluster->members) {
-        struct node_status *about = &status->nodes[node];
-        about->host_silent = true;
-        about->machine = machine_kind_recall(node);
-        about->never_seen = !bundle_node_is_known(node);
-        about->is_replaced = bundle_replaces_disk(node);
-        text_copy(about->absence, sizeof about->absence,
-                  "its host was not asked, as the background process does not run here");
+        note_silence(&status->nodes[node], node,
+                     "its host was not asked, as the background process does not run here");
     }
 }
 
 /* --- Starting and ending --- */
 
-static enum status request(unsigned node, const char *line, unsigned within_ms)
+enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, const char *verb)
 {
-    return node_request(&calls[node - 1], node, within_ms, "%s", line);
-}
-
-/* What `what` of the node came to. */
-static enum outcome judge(unsigned node, enum status status, const char *what)
-{
+    struct background_call *call = &calls[node - 1];
+    (void)cluster;
+    const enum status status = node_request(call, node, COMMAND_AGENT_END_MS, "agent %s", verb);
     return status == STATUS_OK
                ? OUTCOME_OK
                : outcome_fail(status == STATUS_TIMED_OUT ? OUTCOME_TIMED_OUT : OUTCOME_FAILED,
-                              "%s of node %u failed: %s", what, node, calls[node - 1].sentence);
-}
-
-enum outcome agents_send_to_node(const struct cluster *cluster, unsigned node, const char *verb)
-{
-    char line[32];
-    (void)cluster;
-    (void)snprintf(line, sizeof line, "agent %s", verb);
-    return judge(node, request(node, line, COMMAND_AGENT_END_MS),
-                 strcmp(verb, "leave") == 0 ? "stop" : verb);
+                              "%s of node %u failed: %s",
+                              strcmp(verb, "leave") == 0 ? "stop" : verb, node, call->sentence);
 }
 
 unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
@@ -231,7 +212,7 @@ unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
     const bool stops = strcmp(verb, "stop") == 0;
     unsigned failures = 0;
     (void)snprintf(line, sizeof line, "agent %s", verb);
-    ask_all(cluster, line, COMMAND_AGENT_END_MS);
+    node_request_all(calls, cluster->members, COMMAND_AGENT_END_MS, line);
     FOR_EACH_NODE (node, cluster->members) {
         replies[node] = calls[node - 1].status;
         /* One that was never seen has nothing to end. */
@@ -250,11 +231,10 @@ unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
 
 enum outcome agents_read_log(unsigned node, bool older, uint64_t from, struct log_piece *piece)
 {
-    const struct background_call *call = &calls[node - 1];
+    struct background_call *call = &calls[node - 1];
     unsigned long long next = from;
-    char line[64];
-    (void)snprintf(line, sizeof line, "agent log %s%llu", older ? "older " : "", next);
-    const enum status status = request(node, line, COMMAND_MANAGEMENT_DEADLINE_MS);
+    const enum status status = node_request(call, node, COMMAND_MANAGEMENT_DEADLINE_MS,
+                                            "agent log %s%llu", older ? "older " : "", next);
     piece->bytes = 0;
     piece->next = from;
     piece->failure = call->sentence;
