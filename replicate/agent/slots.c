@@ -149,7 +149,6 @@ static void take_chunk(struct builtin_agent *agent, struct builtin_request *requ
     const char *rest = request->arguments;
     if (!builtin_take_number(&rest, UINT32_MAX, &request->position) || rest[0] != 0 ||
         request->data_bytes == 0 || request->data_bytes > CHUNK_BYTES) {
-        /* An older command would never confirm the kernel. */
         builtin_reply_error(agent, request, STATUS_INVALID, "expected an offset and binary data");
     } else if (request->position == 0) {
         begin_upload(agent, request);

@@ -278,9 +278,8 @@ enum outcome start_installed_node(const struct cluster *cluster, unsigned node)
     }
     if (node_directory_waits()) {
         return outcome_fail(OUTCOME_FAILED,
-                            "node %u stays down, as a `recover` or `world renew` is unfinished; "
-                            "finish it from the cluster's directory, or save the old world: %s "
-                            "backup %s FILE",
+                            "node %u stays down, as a `recover` is unfinished; finish it from the "
+                            "cluster's directory, or save the old world: %s backup %s FILE",
                             node, command_name(), cluster->shown);
     }
     if (unlink(node_path(note, node, "note")) != 0 && errno != ENOENT) {

@@ -17,8 +17,8 @@ MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned nod
                                      const struct host_wire *wire, const char *cluster_name,
                                      bool changed);
 
-/* For an agent that starts. If its unit is of a release before 0.17, add the restrictions to it,
- * and have systemd replace this process; the node keeps running. A failure is only a warning. */
+/* For an agent that starts. If its unit lacks the restrictions, add them to it, and have
+ * systemd replace this process; the node keeps running. A failure is only a warning. */
 void install_restrict_agent(const struct cluster *cluster, unsigned node);
 
 /* Stop the node and remove its unit. Its directory stays. */

@@ -60,7 +60,7 @@ const char *status_socket_ask(char *answer, size_t bytes_max)
     const uint64_t deadline_ms = clock_ms() + 2 * COMMAND_STATUS_DEADLINE_MS;
     const int agent = unix_connect(SOCKET_FILE);
     if (agent < 0) {
-        return "its agent does not run, or is of an earlier release";
+        return "its agent does not run";
     }
     size_t bytes = 0;
     ssize_t got;

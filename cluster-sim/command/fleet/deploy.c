@@ -161,9 +161,6 @@ static enum outcome revoke_hosts(struct cluster *cluster, node_set nodes, bool f
     FOR_EACH_NODE (node, nodes) {
         const enum host_content content =
             status.nodes[node].host_silent ? host_check_content(cluster, node) : HOST_MAY_HAVE_NODE;
-        if (content == HOST_BLANK_OLD_RELEASE && cluster->generation == 0) {
-            members_warn_unrevoked(node, "its host has a release before 0.14");
-        }
         blank |= content == HOST_BLANK ? node_set_of(node) : 0;
     }
     if (blank != 0 && !force && roster_client_is_unconfirmed(cluster, &status)) {

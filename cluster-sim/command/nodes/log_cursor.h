@@ -1,7 +1,7 @@
 /* A position in a node's log that survives its rotation, and a power cut that takes its end.
  *
- * Offsets alone cannot show either, and agents of earlier releases give nothing else. So each read
- * overlaps the previous one, and the cursor searches for its place if the text differs. */
+ * Offsets alone cannot show either. So each read overlaps the previous one, and the cursor searches
+ * for its place if the text differs. */
 #ifndef EIDOLON_COMMAND_NODES_LOG_CURSOR_H
 #define EIDOLON_COMMAND_NODES_LOG_CURSOR_H
 

@@ -108,7 +108,7 @@ static enum outcome submit_to_hosts(struct recovery *job)
         cluster_size(&reached) >= cluster_quorum(&job->survey.cluster)
             ? roster_client_submit(&reached, &job->status, roster)
             : outcome_fail(OUTCOME_NO_QUORUM, VERB
-                           " refused: a quorum must be running, with release 0.14 or later; "
+                           " refused: a quorum must be running; "
                            "run this again once it is; on each host, see: systemctl list-units "
                            "'eidolon-*'; to start a stopped node there: eidolon node "
                            "start " HOSTS_NODE_DIRECTORIES "/NAME NODE");

@@ -68,13 +68,6 @@ enum outcome members_commit(struct cluster *cluster, struct cluster_status *stat
 
 /* --- For `deploy` --- */
 
-void members_warn_unrevoked(unsigned node, const char *why)
-{
-    progress("warning: node %u keeps its old key, as %s", node, why);
-    progress("its previous machine could rejoin: keep that off the network, or revoke its key "
-             "later with `node replace`");
-}
-
 /* A first roster needs all other nodes, and would make bundles that older hosts cannot read. */
 static const char *first_roster_obstacle(const struct cluster *cluster,
                                          const struct cluster_status *status, node_set others)
@@ -120,7 +113,9 @@ enum outcome members_revoke(struct cluster *cluster, struct cluster_status *stat
     }
     if (obstacle != NULL) {
         FOR_EACH_NODE (node, nodes) {
-            members_warn_unrevoked(node, obstacle);
+            progress("warning: node %u keeps its old key, as %s", node, obstacle);
+            progress("its previous machine could rejoin: keep that off the network, or revoke its "
+                     "key later with `node replace`");
         }
         return OUTCOME_OK;
     }

@@ -20,7 +20,4 @@ MUST_CHECK enum outcome members_commit(struct cluster *cluster, struct cluster_s
 MUST_CHECK enum outcome members_revoke(struct cluster *cluster, struct cluster_status *status,
                                        node_set nodes, enum machine_kind kind);
 
-/* That warning. */
-void members_warn_unrevoked(unsigned node, const char *why);
-
 #endif

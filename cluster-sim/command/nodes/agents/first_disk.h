@@ -17,8 +17,8 @@ bool first_disk_is_awaited(const struct cluster *cluster, unsigned node);
 void first_disk_withhold(const struct cluster *cluster, struct cluster_status *status);
 
 /* May the waiting nodes get their first disks now? A silent node could have the only copy of a
- * world that this directory never saw, as ISOs before release 0.14 had no agent. So all nodes must
- * be blank, or one must show an unused first disk. */
+ * world that this directory never saw, if its ISO has no agent. So all nodes must be blank, or
+ * one must show an unused first disk. */
 bool first_disk_is_due(const struct cluster *cluster, const struct cluster_status *status);
 
 #endif

@@ -10,27 +10,25 @@
 /* Exit statuses of the scripts, beside those of enum host_shell_end. */
 enum {
     ELSEWHERE = 96,
-    OLD_RELEASE = 97,
     NO_BRIDGE = 98,
     NO_MEMORY = 99,
     HAS_NODE = 100 /* plus its number */
 };
 
-#define KNOWS_ROSTERS "\"$eidolon\" help node add >/dev/null 2>&1 || exit 97; "
 #define HAS_MEMORY "read label kib unit </proc/meminfo; test $((kib / 1024)) -gt %u || exit 99; "
 #define HAS_NODE_N                                                               \
     "{ $as test -e " HOSTS_NODE_DIRECTORIES "/$name$n/node$n/boot.conf || test " \
     "-e /etc/systemd/system/eidolon-$name$n.service; }"
 
 static const char check_script[] =
-    HOST_SHELL_BEGIN "name=%s; command -v qemu-system-x86_64 >/dev/null || exit 92; " KNOWS_ROSTERS
+    HOST_SHELL_BEGIN "name=%s; command -v qemu-system-x86_64 >/dev/null || exit 92; "
                      "test -d /sys/class/net/%s/bridge || exit 98; " HAS_MEMORY "n=%u; " HAS_NODE_N
                      " && ! $as test -e " HOSTS_NODE_DIRECTORIES "/$name$n && exit 96; "
                      "for n in 1 2 3 4 5; do test $n != %u && " HAS_NODE_N " && exit 10$n; done; "
                      "exit 0" HOST_SHELL_END;
 
-static const char content_script[] = HOST_SHELL_BEGIN
-    "name=%s; n=%u; " HAS_NODE_N " && exit 0; " KNOWS_ROSTERS "exit 95" HOST_SHELL_END;
+static const char content_script[] =
+    HOST_SHELL_BEGIN "name=%s; n=%u; " HAS_NODE_N " && exit 0; exit 95" HOST_SHELL_END;
 
 static_assert(COMMAND_NODES_MAX == 5, "the script lists all numbers");
 
@@ -58,8 +56,6 @@ static const char *explain(int end)
         return "it has no QEMU; there, run: apt-get install qemu-system-x86";
     case HOST_SHELL_NO_ROOT:
         return "it needs a root login, or sudo without a password";
-    case OLD_RELEASE:
-        return "its eidolon is older than release 0.14; install this release there";
     case ELSEWHERE:
         return "its node was installed with --folder; first `node uninstall --erase` it there";
     case NO_MEMORY:
@@ -112,8 +108,5 @@ enum host_content host_check_content(const struct cluster *cluster, unsigned nod
     char name[HOSTS_NODE_NAME_BYTES], line[sizeof content_script + sizeof name + 10];
     (void)snprintf(line, sizeof line, content_script, name_prefix(cluster, name), node);
     const int end = host_shell_run(cluster->hosts.names[node - 1], line, "/dev/null");
-    return end == 0                    ? HOST_HAS_NODE
-           : end == HOST_SHELL_NO_NODE ? HOST_BLANK
-           : end == OLD_RELEASE        ? HOST_BLANK_OLD_RELEASE
-                                       : HOST_MAY_HAVE_NODE;
+    return end == 0 ? HOST_HAS_NODE : end == HOST_SHELL_NO_NODE ? HOST_BLANK : HOST_MAY_HAVE_NODE;
 }

@@ -7,9 +7,8 @@
 /* USAGE, reported: it is no interface name, or is not safe in a shell command. */
 MUST_CHECK enum outcome host_check_bridge_name(const char *bridge);
 
-/* Does `host` have root access, QEMU, `bridge`, `memory_mib` of RAM, and a release that knows
- * rosters? It must have no node of the cluster other than `tolerated`, which may be 0.
- * USAGE, FAILED: reported, with advice. */
+/* Does `host` have root access, QEMU, `bridge` and `memory_mib` of RAM? It must have no node of the
+ * cluster other than `tolerated`, which may be 0. USAGE, FAILED: reported, with advice. */
 MUST_CHECK enum outcome host_check(const struct cluster *cluster, const char *host,
                                    const char *bridge, unsigned memory_mib, unsigned tolerated);
 
@@ -20,7 +19,6 @@ enum host_content {
     HOST_MAY_HAVE_NODE, /* it cannot be asked */
     HOST_HAS_NODE,
     HOST_BLANK,
-    HOST_BLANK_OLD_RELEASE, /* it cannot install a node with a roster */
 };
 
 /* Does the host of `node` lack both its service and its keys? */

@@ -22,8 +22,7 @@ static enum status ask(struct owner_client *client, const struct exchange *excha
     struct owner_reply reply;
     enum status status = owner_client_connect(client);
     if (status == STATUS_REFUSED) {
-        text_copy(reason, REASON_BYTES_MAX,
-                  "what answers there is not the node's agent, or is older than release 0.14");
+        text_copy(reason, REASON_BYTES_MAX, "what answers there is not the node's agent");
         return STATUS_UNSUPPORTED;
     }
     status = exchange->sent != NULL

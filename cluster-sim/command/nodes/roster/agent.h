@@ -2,7 +2,7 @@
  * background process, and works while the node is down. Neither side is authenticated, so only the
  * roster's own signatures count. Nothing is printed: `reason` explains a failure.
  *
- * CLOSED, TIMED_OUT: the agent is unreachable. UNSUPPORTED: it is of an older release. */
+ * CLOSED, TIMED_OUT: the agent is unreachable. UNSUPPORTED: something else answers there. */
 #ifndef EIDOLON_COMMAND_NODES_AGENT_ROSTER_H
 #define EIDOLON_COMMAND_NODES_AGENT_ROSTER_H
 
