@@ -107,7 +107,6 @@
  *                     on bare metal. verified: it has reset this machine
  *   unconfined root 0|1 no_seccomp 0|1
  *                     hosts only: what QEMU lacks, once its node has answered
- *   restart due       an earlier agent started QEMU unconfined; this one may confine the next
  *   bundle waits      a bundle is staged, so the node does not start
  *   bundle copying left_mib N
  *                     built-in only: `bundle take` has replied, and is not finished yet

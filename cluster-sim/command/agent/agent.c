@@ -61,7 +61,6 @@ static void start(struct agent *agent)
 {
     agent->started_ms = clock_ms();
     unlink(NODE_DIRECTORY_CHANGED);
-    unlink(NODE_DIRECTORY_RESTART);
     /* One that is slow to open its sockets runs, too: a second one would find its disk taken. */
     if (host_wire_join(&agent->wire, &agent->cluster, agent->node) == OUTCOME_OK &&
         qemu_start_on_wire(&agent->cluster, agent->node, agent->wire.netdev, agent->wire.mtu) !=

@@ -136,12 +136,10 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        found.lacks_seccomp);
     }
     (void)snprintf(text, sizeof text,
-                   AGENT_RELEASE_PREFIX RELEASE_TEXT
-                   "\nspace size %llu free %llu sparse %llu\n"
-                   "%s%s%s%sqemu state %s pid %ld reason %s\nok\n",
+                   AGENT_RELEASE_PREFIX RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
+                                                     "%s%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
                    (unsigned long long)space.sparse_bytes, backup, gaps,
-                   node_directory_is_restart_due(agent->node) ? "restart due\n" : "",
                    node_directory_waits() ? "bundle waits\n" : "",
                    runs            ? "running"
                    : agent->wanted ? "failed"

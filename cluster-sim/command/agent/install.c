@@ -203,9 +203,6 @@ enum outcome install_node(const struct cluster *cluster, unsigned node,
     /* A new description is no reason for a restart. */
     const bool runs_alike = strstr(older, strstr(unit, "\nDocumentation=")) != NULL;
     TRY(start_service(cluster, node, runs_alike && !changed ? "start" : "restart"));
-    if (node_directory_is_restart_due(node)) {
-        TRY(start_service(cluster, node, "restart"));
-    }
     progress("node %u is installed in %s; what it does: %s status %s", node, cluster->shown,
              command_name(), cluster->shown);
     return OUTCOME_OK;

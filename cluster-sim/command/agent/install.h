@@ -11,8 +11,8 @@
 #define INSTALL_NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 enum { INSTALL_NAME_BYTES = 64 };
 
-/* Write, enable and start the unit. A running service is restarted only if the unit differs, the
- * node's files have `changed`, or that may confine its QEMU. FAILED: reported, with advice. */
+/* Write, enable and start the unit. A running service is restarted only if the unit differs or the
+ * node's files have `changed`. FAILED: reported, with advice. */
 MUST_CHECK enum outcome install_node(const struct cluster *cluster, unsigned node,
                                      const struct host_wire *wire, const char *cluster_name,
                                      bool changed);

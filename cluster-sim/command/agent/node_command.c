@@ -63,7 +63,6 @@ static enum outcome node_command_run(const struct arguments *arguments)
                              arguments_option(arguments, &directory_option),
                              arguments_has(arguments, &install_force_option), &changed));
     TRY(node_directory_hold(&agent.cluster, agent.node));
-    node_directory_note_restart(agent.node);
     install_restrict_agent(&agent.cluster, agent.node);
     return agent_run(&agent);
 }

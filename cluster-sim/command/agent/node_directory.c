@@ -14,7 +14,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/nodes/confinement.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
@@ -113,7 +112,6 @@ static void remove_files(unsigned node, bool all)
     unlink(NODE_DIRECTORY_SEED);
     unlink(NODE_DIRECTORY_SEED ".new");
     unlink(NODE_DIRECTORY_CHANGED);
-    unlink(NODE_DIRECTORY_RESTART);
     unlink(OPERATION_FILE);
     unlink(NODE_DIRECTORY_MONITOR);
     unlink(NODE_DIRECTORY_REVOKED);
@@ -377,26 +375,6 @@ enum outcome node_directory_hold(const struct cluster *cluster, unsigned node)
                             node);
     }
     return OUTCOME_OK; /* it stays open as long as we live */
-}
-
-void node_directory_note_restart(unsigned node)
-{
-    pid_t pid;
-    if (!qemu_running(node, &pid)) {
-        return;
-    }
-    const struct confinement_gaps gaps = confinement_inspect(pid);
-    if (gaps.is_root || gaps.lacks_seccomp) {
-        const int error = file_write(NODE_DIRECTORY_RESTART, "", 0);
-        progress("warning: an earlier agent has started QEMU of node %u unconfined; restart it "
-                 "with %s",
-                 node, error == 0 ? "`upgrade` or `deploy`" : "`node stop` and `node start`");
-    }
-}
-
-bool node_directory_is_restart_due(unsigned node)
-{
-    return access(NODE_DIRECTORY_RESTART, F_OK) == 0 && qemu_running(node, NULL);
 }
 
 void node_directory_erase(unsigned node)

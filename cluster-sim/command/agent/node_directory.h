@@ -8,7 +8,6 @@
  *   nodeN/boot.conf.before  the configuration that the last bundle replaced
  *   seed.next               identities that wait for a roster (include/agent_settings.h)
  *   changed                 exists if `agent configure` has changed the node since its start
- *   restart                 exists if an agent has found the running QEMU unconfined
  *   operation               the record of operations (state/operation_file.h)
  *   bundle.part             a bundle that the owner is uploading
  *   next                    that bundle's files, staged to replace these
@@ -57,12 +56,6 @@ MUST_CHECK enum outcome node_directory_keep(const struct cluster *cluster, unsig
 MUST_CHECK enum outcome node_directory_take(struct cluster *cluster, unsigned node);
 void node_directory_drop(unsigned node);
 bool node_directory_waits(void);
-
-/* Call `note` when an agent starts: the QEMU that an earlier one left may need a restart to be
- * confined. That is due until the node's next start, which removes the file. */
-#define NODE_DIRECTORY_RESTART "restart"
-void node_directory_note_restart(unsigned node);
-bool node_directory_is_restart_due(unsigned node);
 
 /* Remove the node's keys, disk and logs, but not the record that its first disk was created. */
 void node_directory_erase(unsigned node);

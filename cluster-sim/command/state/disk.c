@@ -223,18 +223,6 @@ int disk_read_roster(const char *path, struct roster *roster)
     return error != 0 ? error : roster->head.magic == 0 ? ENOENT : 0;
 }
 
-int disk_write_vlan(const char *path, const struct vlan *vlan)
-{
-    struct node_module module;
-    int error = read_boot_module(path, &module);
-    module.parts.network.vlan = *vlan;
-    if (error == 0) {
-        error = module.parts.network.magic == 0 ? EINVAL : write_boot_module(path, &module);
-    }
-    explicit_bzero(&module, sizeof module);
-    return error;
-}
-
 int disk_read_history(const char *path, uint64_t *history)
 {
     struct node_module module;

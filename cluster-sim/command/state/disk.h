@@ -101,7 +101,4 @@ const char *disk_check_boot_configuration(const struct cluster *cluster, unsigne
 enum { DISK_KEY_DIGEST_DIGITS = 32 };
 MUST_CHECK int disk_read_key_digest(unsigned node, char digest[DISK_KEY_DIGEST_DIGITS + 1]);
 
-/* Change the VLAN in the boot configuration of a node on a host. Returns 0 or an errno value. */
-MUST_CHECK int disk_write_vlan(const char *path, const struct vlan *vlan);
-
 #endif

@@ -96,12 +96,8 @@ static void derive(struct cluster_status *status, unsigned number)
     }
     const struct confinement_gaps gaps = node->unconfined;
     if (gaps.is_root || gaps.lacks_seccomp) {
-        struct condition *unconfined =
-            add(node, CONDITION_UNCONFINED, "QEMU of node %u runs%s%s", number,
-                gaps.is_root ? " as root" : "", gaps.lacks_seccomp ? " without seccomp" : "");
-        unconfined->first_step =
-            node->is_restart_due ? "an earlier agent started it; restart it: eidolon upgrade DIR\n"
-                                 : NULL;
+        add(node, CONDITION_UNCONFINED, "QEMU of node %u runs%s%s", number,
+            gaps.is_root ? " as root" : "", gaps.lacks_seccomp ? " without seccomp" : "");
     }
     if (node->kernel.is_trial) {
         add(node, CONDITION_KERNEL_TRIAL,

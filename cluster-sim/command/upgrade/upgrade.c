@@ -68,12 +68,6 @@ static bool is_changed(const struct rolling *rolling, unsigned node)
                : runs(rolling->cluster, node, rolling->cluster->kernel);
 }
 
-/* A node gets its confinement when it starts. */
-static bool is_upgraded(const struct rolling *rolling, unsigned node)
-{
-    return is_changed(rolling, node) && !status.nodes[node].is_restart_due;
-}
-
 /* Also to a node that was down anyway. */
 static enum outcome give_kernel(const struct rolling *rolling, unsigned node, bool planned)
 {
@@ -294,7 +288,6 @@ static enum outcome upgrade(struct cluster *cluster, const char *named)
     }
     TRY(kernel_keep(cluster, path, KERNEL_NEXT)); /* it may be rebuilt meanwhile */
     struct rolling change = change_to(cluster, KERNEL_NEXT);
-    change.is_changed = is_upgraded;
     TRY(check_kernel(cluster, path));
     TRY(upgrade_metal_check(&change, named != NULL));
     is_undo = named != NULL && file_is_same(path, KERNEL_BEFORE);

@@ -66,7 +66,6 @@ static void take_confinement(struct node_status *node, const char *text)
         sscanf(line, " unconfined root %c no_seccomp %c", &root, &no_seccomp) == 2) {
         node->unconfined = (struct confinement_gaps){root == '1', no_seccomp == '1'};
     }
-    node->is_restart_due = strstr(text, "\nrestart due\n") != NULL;
 }
 
 /* A `-` matches no conversion, and leaves its field empty. */
@@ -127,7 +126,6 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         about->host_refuses = call->status == STATUS_REFUSED;
         about->kernel = (struct node_kernel){0};
         about->unconfined = (struct confinement_gaps){0};
-        about->is_restart_due = false;
         about->awaits_first_disk = false;
         releases[node][0] = 0;
         if (about->host_silent) {

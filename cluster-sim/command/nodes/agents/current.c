@@ -75,9 +75,8 @@ static enum outcome require_settings(const struct cluster *cluster,
                             "set %s",
                             what, command_name(), cluster->shown);
     }
-    bool is_edited =
-        survey->answered != 0 &&
-        !operation_is_unfinished(cluster, survey->answered, OPERATION_SIZES);
+    bool is_edited = survey->answered != 0 &&
+                     !operation_is_unfinished(cluster, survey->answered, OPERATION_SIZES);
     FOR_EACH_NODE (node, survey->answered) {
         const struct agent_settings *own = &survey->of[node];
         is_edited &= own->disk_mib != cluster->disk_mib ||

@@ -161,7 +161,6 @@ struct node_status {
     struct node_kernel kernel;
     struct host_space space;
     struct confinement_gaps unconfined;
-    bool is_restart_due;                     /* include/agent.h */
     struct world_health health;
     struct condition conditions[CONDITION_KINDS];
     unsigned notice_count;
