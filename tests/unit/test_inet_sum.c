@@ -1,13 +1,8 @@
 /* include/inet_sum.h against the definition in RFC 1071. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "include/inet_sum.h"
+#include "tests/unit/support/test.h"
 
 static uint8_t data[UINT16_MAX];
 
@@ -21,9 +16,8 @@ static void assert_sum(const uint8_t *at, int bytes)
     assert_int_equal(__builtin_bswap16(inet_sum(at, bytes)), sum);
 }
 
-static void test_inet_sum_of_any_length_and_alignment_is_right(void **state)
+TEST(test_inet_sum_of_any_length_and_alignment_is_right)
 {
-    (void)state;
     for (uint32_t i = 0; i < sizeof data; i++) {
         data[i] = (uint8_t)(i * 2654435761u >> 24);
     }
@@ -34,9 +28,8 @@ static void test_inet_sum_of_any_length_and_alignment_is_right(void **state)
     }
 }
 
-static void test_inet_sum_of_the_largest_packet_keeps_all_carries(void **state)
+TEST(test_inet_sum_of_the_largest_packet_keeps_all_carries)
 {
-    (void)state;
     memset(data, 0xff, sizeof data);
     assert_sum(data, sizeof data);
     assert_sum(data, sizeof data - 1);
@@ -44,9 +37,5 @@ static void test_inet_sum_of_the_largest_packet_keeps_all_carries(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_inet_sum_of_any_length_and_alignment_is_right),
-        cmocka_unit_test(test_inet_sum_of_the_largest_packet_keeps_all_carries),
-    };
-    return cmocka_run_group_tests_name("inet_sum", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

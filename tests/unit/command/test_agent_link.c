@@ -1,9 +1,5 @@
 /* The owner's machine and a node's agent, over TCP on 127.0.0.1: cluster-sim/command/network/agent_link.h asks,
  * owner_listener.h is asked. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +7,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/agent_link.h"
 #include "tests/unit/support/crypto_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { NODE = 3, LONG_MS = 30000, SHORT_MS = 300, TICKETS_MAX = 64 };
 
@@ -145,9 +140,8 @@ static void check_answered(struct lab *lab, uint64_t ticket)
 
 /* --- What works ------------------------------------------------------------------------------- */
 
-static void test_agent_link_request_is_answered(void **state)
+TEST(test_agent_link_request_is_answered)
 {
-    (void)state;
     struct lab *lab = lab_make();
     check_answered(lab, 1);
     assert_string_equal(lab->line, "status");
@@ -156,9 +150,8 @@ static void test_agent_link_request_is_answered(void **state)
     lab_free(lab);
 }
 
-static void test_agent_link_finds_a_host_by_its_name(void **state)
+TEST(test_agent_link_finds_a_host_by_its_name)
 {
-    (void)state;
     struct lab *lab = lab_make();
     agent_link_end(&lab->link);
     link_make(lab, "localhost", lab->port);
@@ -167,9 +160,8 @@ static void test_agent_link_finds_a_host_by_its_name(void **state)
 }
 
 /* More than may be under way at once, answered from the last to the first. */
-static void test_agent_link_many_requests_are_answered_in_any_order(void **state)
+TEST(test_agent_link_many_requests_are_answered_in_any_order)
 {
-    (void)state;
     enum { COUNT = COMMAND_REQUESTS_MAX };
     struct lab *lab = lab_make();
     lab->keeps = true;
@@ -188,9 +180,8 @@ static void test_agent_link_many_requests_are_answered_in_any_order(void **state
     lab_free(lab);
 }
 
-static void test_owner_server_unfit_answer_arrives_as_an_error(void **state)
+TEST(test_owner_server_unfit_answer_arrives_as_an_error)
 {
-    (void)state;
     struct lab *lab = lab_make();
     lab->keeps = true;
     submit(lab, "status", LONG_MS, 1);
@@ -203,9 +194,8 @@ static void test_owner_server_unfit_answer_arrives_as_an_error(void **state)
 
 /* --- Hosts that are not there ----------------------------------------------------------------- */
 
-static void test_agent_link_without_an_agent_says_so_at_once(void **state)
+TEST(test_agent_link_without_an_agent_says_so_at_once)
 {
-    (void)state;
     struct lab *lab = lab_make();
     owner_listener_close(&lab->listener);
     submit(lab, "status", LONG_MS, 1);
@@ -216,9 +206,8 @@ static void test_agent_link_without_an_agent_says_so_at_once(void **state)
 }
 
 /* A name that no resolver is asked for. */
-static void test_agent_link_name_without_address_says_so(void **state)
+TEST(test_agent_link_name_without_address_says_so)
 {
-    (void)state;
     struct lab *lab = lab_make();
     agent_link_end(&lab->link);
     link_make(lab, "no..host", lab->port);
@@ -230,9 +219,8 @@ static void test_agent_link_name_without_address_says_so(void **state)
 }
 
 /* It takes the connection and never says a word. Once it is back, the next request is answered. */
-static void test_agent_link_silent_host_times_out_and_comes_back(void **state)
+TEST(test_agent_link_silent_host_times_out_and_comes_back)
 {
-    (void)state;
     struct lab *lab = lab_make();
     int listener = lab->listener.descriptor;
     lab->listener.descriptor = -1; /* serve_round leaves it alone */
@@ -247,9 +235,8 @@ static void test_agent_link_silent_host_times_out_and_comes_back(void **state)
     lab_free(lab);
 }
 
-static void test_agent_link_agent_that_takes_too_long_is_told_apart(void **state)
+TEST(test_agent_link_agent_that_takes_too_long_is_told_apart)
 {
-    (void)state;
     struct lab *lab = lab_make();
     check_answered(lab, 1);
     lab->keeps = true;
@@ -268,9 +255,8 @@ static void test_agent_link_agent_that_takes_too_long_is_told_apart(void **state
     lab_free(lab);
 }
 
-static void test_agent_link_agent_that_ends_fails_what_it_was_asked(void **state)
+TEST(test_agent_link_agent_that_ends_fails_what_it_was_asked)
 {
-    (void)state;
     struct lab *lab = lab_make();
     lab->keeps = true;
     submit(lab, "status", LONG_MS, 1);
@@ -283,9 +269,8 @@ static void test_agent_link_agent_that_ends_fails_what_it_was_asked(void **state
 
 /* --- Strangers -------------------------------------------------------------------------------- */
 
-static void test_agent_link_strange_agent_is_refused(void **state)
+TEST(test_agent_link_strange_agent_is_refused)
 {
-    (void)state;
     struct lab *lab = lab_make();
     const uint8_t seed[32] = "another node";
     identity_from_seed(&lab->node, seed); /* the server signs with it */
@@ -296,9 +281,8 @@ static void test_agent_link_strange_agent_is_refused(void **state)
     lab_free(lab);
 }
 
-static void test_owner_server_strange_owner_is_refused(void **state)
+TEST(test_owner_server_strange_owner_is_refused)
 {
-    (void)state;
     struct lab *lab = lab_make();
     const uint8_t seed[32] = "another owner";
     identity_from_seed(&lab->owner, seed);
@@ -310,9 +294,8 @@ static void test_owner_server_strange_owner_is_refused(void **state)
 }
 
 /* Connections that say nothing, or anything, and stay: the owner comes in and keeps his place. */
-static void test_owner_server_crowd_of_strangers_keeps_nobody_out(void **state)
+TEST(test_owner_server_crowd_of_strangers_keeps_nobody_out)
 {
-    (void)state;
     enum { CROWD = 5 * OWNER_LISTENER_SLOTS };
     struct lab *lab = lab_make();
     int strangers[CROWD];
@@ -357,9 +340,8 @@ static void link_make_monitor(struct lab *lab, const char *seed, bool known)
     assert_true(agent_link_init(&lab->link, &config, "127.0.0.1", lab->port, done, lab));
 }
 
-static void test_owner_server_monitor_looks_and_does_nothing_else(void **state)
+TEST(test_owner_server_monitor_looks_and_does_nothing_else)
 {
-    (void)state;
     struct lab *lab = lab_make();
     link_make_monitor(lab, "monitor", true);
     check_answered(lab, 1);
@@ -371,9 +353,8 @@ static void test_owner_server_monitor_looks_and_does_nothing_else(void **state)
     lab_free(lab);
 }
 
-static void test_owner_server_monitor_whose_key_was_replaced_is_out_at_once(void **state)
+TEST(test_owner_server_monitor_whose_key_was_replaced_is_out_at_once)
 {
-    (void)state;
     struct lab *lab = lab_make();
     link_make_monitor(lab, "monitor", true);
     check_answered(lab, 1);
@@ -389,9 +370,8 @@ static void test_owner_server_monitor_whose_key_was_replaced_is_out_at_once(void
 }
 
 /* Neither without a monitor's key nor beside one. */
-static void test_owner_server_strange_monitor_is_refused(void **state)
+TEST(test_owner_server_strange_monitor_is_refused)
 {
-    (void)state;
     struct lab *lab = lab_make();
     link_make_monitor(lab, "stranger", false);
     submit(lab, "status", LONG_MS, 1);
@@ -407,22 +387,5 @@ static void test_owner_server_strange_monitor_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_agent_link_request_is_answered),
-        cmocka_unit_test(test_agent_link_finds_a_host_by_its_name),
-        cmocka_unit_test(test_agent_link_many_requests_are_answered_in_any_order),
-        cmocka_unit_test(test_owner_server_unfit_answer_arrives_as_an_error),
-        cmocka_unit_test(test_agent_link_without_an_agent_says_so_at_once),
-        cmocka_unit_test(test_agent_link_name_without_address_says_so),
-        cmocka_unit_test(test_agent_link_silent_host_times_out_and_comes_back),
-        cmocka_unit_test(test_agent_link_agent_that_takes_too_long_is_told_apart),
-        cmocka_unit_test(test_agent_link_agent_that_ends_fails_what_it_was_asked),
-        cmocka_unit_test(test_agent_link_strange_agent_is_refused),
-        cmocka_unit_test(test_owner_server_strange_owner_is_refused),
-        cmocka_unit_test(test_owner_server_crowd_of_strangers_keeps_nobody_out),
-        cmocka_unit_test(test_owner_server_monitor_looks_and_does_nothing_else),
-        cmocka_unit_test(test_owner_server_monitor_whose_key_was_replaced_is_out_at_once),
-        cmocka_unit_test(test_owner_server_strange_monitor_is_refused),
-    };
-    return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
+    return tests_run(test_crypto_set_up, NULL);
 }

@@ -1,14 +1,9 @@
 /* What a user types behind a command, held against forms of each kind
  * (cluster-sim/command/base/arguments.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/base/command.h"
+#include "tests/unit/support/test.h"
 
 enum { TEXTS_MAX = 12 };
 
@@ -39,9 +34,8 @@ static enum outcome take(const struct command *form, const char *typed)
     return arguments_take(&taken, form, count, texts);
 }
 
-static void test_arguments_words_and_options_are_sorted_in_any_order(void **state)
+TEST(test_arguments_words_and_options_are_sorted_in_any_order)
 {
-    (void)state;
     for (unsigned at = 0; at < 3; at++) {
         static const char *const typed[] = {"--to here dir file --all", "dir --to=here --all file",
                                             "dir file --all --to here"};
@@ -56,9 +50,8 @@ static void test_arguments_words_and_options_are_sorted_in_any_order(void **stat
     }
 }
 
-static void test_arguments_word_count_is_that_of_the_form(void **state)
+TEST(test_arguments_word_count_is_that_of_the_form)
 {
-    (void)state;
     const struct {
         const struct command *form;
         const char *typed;
@@ -81,9 +74,8 @@ static void test_arguments_word_count_is_that_of_the_form(void **state)
     }
 }
 
-static void test_arguments_unknown_or_repeated_option_is_refused(void **state)
+TEST(test_arguments_unknown_or_repeated_option_is_refused)
 {
-    (void)state;
     const struct command *form = FORM("DIR [OPTIONS]", &to, &all);
     assert_int_equal(take(form, "a --fly"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a --to x --to y"), OUTCOME_USAGE);
@@ -92,16 +84,14 @@ static void test_arguments_unknown_or_repeated_option_is_refused(void **state)
     assert_int_equal(take(form, "a --al"), OUTCOME_USAGE);
 }
 
-static void test_arguments_option_without_brackets_must_be_given(void **state)
+TEST(test_arguments_option_without_brackets_must_be_given)
 {
-    (void)state;
     assert_int_equal(take(FORM("DIR OPTION", &iso), "a"), OUTCOME_USAGE);
     assert_int_equal(take(FORM("DIR OPTION", &iso), "a --iso b"), OUTCOME_OK);
 }
 
-static void test_arguments_of_two_alternatives_one_is_given(void **state)
+TEST(test_arguments_of_two_alternatives_one_is_given)
 {
-    (void)state;
     const struct command *form = FORM("DIR FILE.pcap|OPTION", &stop);
     assert_int_equal(take(form, "a"), OUTCOME_USAGE);
     assert_int_equal(take(form, "a b --stop"), OUTCOME_USAGE);
@@ -109,9 +99,8 @@ static void test_arguments_of_two_alternatives_one_is_given(void **state)
     assert_int_equal(take(form, "a --stop"), OUTCOME_OK);
 }
 
-static void test_arguments_values_are_what_the_form_calls_them(void **state)
+TEST(test_arguments_values_are_what_the_form_calls_them)
 {
-    (void)state;
     const struct command *form = FORM("DIR [PORT] [OPTIONS]", &output_option, &timeout, &mode);
     assert_int_equal(take(form, "a 80 -o json --timeout 5 --mode 1.2.3.4"), OUTCOME_OK);
     assert_int_equal(arguments_number(&taken, &timeout, 7), 5);
@@ -125,9 +114,8 @@ static void test_arguments_values_are_what_the_form_calls_them(void **state)
     }
 }
 
-static void test_arguments_units_become_plain_numbers(void **state)
+TEST(test_arguments_units_become_plain_numbers)
 {
-    (void)state;
     static const struct command_option memory = {"--memory", .value = "MIB"},
                                        beat = {"--beat", .value = "MS"};
     const struct command *form = FORM("[OPTIONS]", &timeout, &memory, &beat);
@@ -143,9 +131,8 @@ static void test_arguments_units_become_plain_numbers(void **state)
     }
 }
 
-static void test_arguments_behind_two_dashes_a_command_is_left_as_it_is(void **state)
+TEST(test_arguments_behind_two_dashes_a_command_is_left_as_it_is)
 {
-    (void)state;
     const struct command *form = FORM("DIR [NAME] [OPTIONS] [-- COMMAND...]", &config);
     assert_int_equal(take(form, "a --config -- ls --config -- -l"), OUTCOME_OK);
     assert_int_equal(taken.word_count, 1);
@@ -156,9 +143,8 @@ static void test_arguments_behind_two_dashes_a_command_is_left_as_it_is(void **s
     assert_int_equal(taken.rest_count, 0);
 }
 
-static void test_arguments_of_a_program_are_left_as_they_are(void **state)
+TEST(test_arguments_of_a_program_are_left_as_they_are)
 {
-    (void)state;
     const struct command *form = FORM("DIR [OPTIONS] FILE [ARGUMENT...]", &watch);
     assert_int_equal(take(form, "a --watch x.py --watch -h -- b"), OUTCOME_OK);
     assert_true(arguments_has(&taken, &watch));
@@ -169,9 +155,8 @@ static void test_arguments_of_a_program_are_left_as_they_are(void **state)
     assert_string_equal(taken.rest[3], "b");
 }
 
-static void test_arguments_dashes_end_the_options(void **state)
+TEST(test_arguments_dashes_end_the_options)
 {
-    (void)state;
     assert_int_equal(take(FORM("DIR PATH... [OPTIONS]", &to), "a -- --to - b"), OUTCOME_OK);
     assert_int_equal(taken.word_count, 4);
     assert_string_equal(arguments_word(&taken, 1), "--to");
@@ -179,9 +164,8 @@ static void test_arguments_dashes_end_the_options(void **state)
     assert_int_equal(take(FORM("DIR OBJECT", NULL), "a -x"), OUTCOME_OK); /* there are no options */
 }
 
-static void test_arguments_help_is_asked_for_whatever_else_is_wrong(void **state)
+TEST(test_arguments_help_is_asked_for_whatever_else_is_wrong)
 {
-    (void)state;
     assert_int_equal(take(FORM("DIR FILE [OPTIONS]", &all), "--help"), OUTCOME_OK);
     assert_true(taken.help);
     assert_int_equal(take(FORM("DIR", NULL), "-h"), OUTCOME_OK);
@@ -190,18 +174,5 @@ static void test_arguments_help_is_asked_for_whatever_else_is_wrong(void **state
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_arguments_words_and_options_are_sorted_in_any_order),
-        cmocka_unit_test(test_arguments_word_count_is_that_of_the_form),
-        cmocka_unit_test(test_arguments_unknown_or_repeated_option_is_refused),
-        cmocka_unit_test(test_arguments_option_without_brackets_must_be_given),
-        cmocka_unit_test(test_arguments_of_two_alternatives_one_is_given),
-        cmocka_unit_test(test_arguments_values_are_what_the_form_calls_them),
-        cmocka_unit_test(test_arguments_units_become_plain_numbers),
-        cmocka_unit_test(test_arguments_behind_two_dashes_a_command_is_left_as_it_is),
-        cmocka_unit_test(test_arguments_of_a_program_are_left_as_they_are),
-        cmocka_unit_test(test_arguments_dashes_end_the_options),
-        cmocka_unit_test(test_arguments_help_is_asked_for_whatever_else_is_wrong),
-    };
-    return cmocka_run_group_tests_name("arguments", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

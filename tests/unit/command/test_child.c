@@ -1,13 +1,8 @@
 /* Child processes of the command (cluster-sim/command/base/child.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/base/child.h"
+#include "tests/unit/support/test.h"
 
 static int run_script(const char *script, const struct child_setup *setup)
 {
@@ -15,25 +10,22 @@ static int run_script(const char *script, const struct child_setup *setup)
     return child_wait(child_start(words, setup));
 }
 
-static void test_child_exit_code_is_known_even_if_sigchld_was_ignored(void **state)
+TEST(test_child_exit_code_is_known_even_if_sigchld_was_ignored)
 {
-    (void)state;
     (void)signal(SIGCHLD, SIG_IGN);
     assert_int_equal(run_script("exit 3", &(struct child_setup){0}), 3);
 }
 
-static void test_child_inherits_ignored_sigpipe_unless_it_is_reset(void **state)
+TEST(test_child_inherits_ignored_sigpipe_unless_it_is_reset)
 {
-    (void)state;
     (void)signal(SIGPIPE, SIG_IGN);
     assert_int_equal(run_script("kill -PIPE $$", &(struct child_setup){0}), 0);
     assert_int_equal(run_script("kill -PIPE $$", &(struct child_setup){.resets_sigpipe = true}),
                      -SIGPIPE);
 }
 
-static void test_child_that_cannot_run_says_why_on_its_redirected_errors(void **state)
+TEST(test_child_that_cannot_run_says_why_on_its_redirected_errors)
 {
-    (void)state;
     const char *const words[] = {"/nonexistent/tool", NULL};
     char text[128] = "";
     int ends[2];
@@ -47,16 +39,14 @@ static void test_child_that_cannot_run_says_why_on_its_redirected_errors(void **
     close(ends[0]);
 }
 
-static void test_child_whose_setup_fails_does_not_run(void **state)
+TEST(test_child_whose_setup_fails_does_not_run)
 {
-    (void)state;
     const struct child_setup setup = {.errors.path = "/dev/null", .directory = "/nonexistent"};
     assert_int_equal(run_script("exit 0", &setup), CHILD_NOT_RUN);
 }
 
-static void test_child_that_is_watched_keeps_its_end_for_the_wait(void **state)
+TEST(test_child_that_is_watched_keeps_its_end_for_the_wait)
 {
-    (void)state;
     const pid_t child = child_fork(&(struct child_setup){.death_signal = SIGKILL});
     if (child == 0) {
         pause();
@@ -70,12 +60,5 @@ static void test_child_that_is_watched_keeps_its_end_for_the_wait(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_child_exit_code_is_known_even_if_sigchld_was_ignored),
-        cmocka_unit_test(test_child_inherits_ignored_sigpipe_unless_it_is_reset),
-        cmocka_unit_test(test_child_that_cannot_run_says_why_on_its_redirected_errors),
-        cmocka_unit_test(test_child_whose_setup_fails_does_not_run),
-        cmocka_unit_test(test_child_that_is_watched_keeps_its_end_for_the_wait),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,8 @@
 /* Which Compose files are of a project that a world knows. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/compose/identity.h"
+#include "tests/unit/support/test.h"
 
 #define AT(name, directory) "'name':'" name "','directory':'" directory "','file':'compose.yaml',"
 #define NAMED "'is_named':true,"
@@ -38,9 +33,8 @@ static bool matches(const char *known, const char *file)
     return result;
 }
 
-static void test_identity_of_a_moved_checkout_follows_services_and_image_names(void **state)
+TEST(test_identity_of_a_moved_checkout_follows_services_and_image_names)
 {
-    (void)state;
     assert_true(matches(KNOWN, AT("new", "/b/new") SHOP));
     assert_true(matches(KNOWN, AT("new", "/b/new") SERVICES(
                                    "'db':'docker.io/library/postgres@sha256:0','web':'shop'")));
@@ -51,9 +45,8 @@ static void test_identity_of_a_moved_checkout_follows_services_and_image_names(v
     assert_false(matches(KNOWN, AT("shop", "/b/shop") BLOG));
 }
 
-static void test_identity_does_not_take_a_port_or_a_path_for_a_tag(void **state)
+TEST(test_identity_does_not_take_a_port_or_a_path_for_a_tag)
 {
-    (void)state;
     assert_true(
         matches(SERVICES("'a':'host:5000/a:1'"), AT("b", "/b") SERVICES("'a':'host:5000/a'")));
     assert_false(
@@ -62,26 +55,23 @@ static void test_identity_does_not_take_a_port_or_a_path_for_a_tag(void **state)
                          AT("b", "/b") SERVICES("'a':'docker-archive:b.tar'")));
 }
 
-static void test_identity_survives_edits_in_place_but_not_an_unrelated_file(void **state)
+TEST(test_identity_survives_edits_in_place_but_not_an_unrelated_file)
 {
-    (void)state;
     assert_true(matches(KNOWN, AT("shop", "/a/shop") SERVICES("'x':'y'")));
     assert_true(matches(KNOWN, "'name':'shop','directory':'/a/shop','file':'next.yaml'," BLOG));
     assert_false(
         matches(KNOWN, "'name':'shop','directory':'/a/shop','file':'x.yaml'," SERVICES("'x':'y'")));
 }
 
-static void test_identity_is_decided_by_an_explicit_name(void **state)
+TEST(test_identity_is_decided_by_an_explicit_name)
 {
-    (void)state;
     assert_false(matches(KNOWN, NAMED AT("staging", "/a/shop") SHOP));
     assert_false(matches(NAMED AT("staging", "/a/shop") SHOP, KNOWN));
     assert_true(matches(KNOWN, NAMED AT("shop", "/b/new") BLOG));
 }
 
-static void test_identity_of_an_earlier_release_is_its_services(void **state)
+TEST(test_identity_of_an_earlier_release_is_its_services)
 {
-    (void)state;
     assert_true(matches(SHOP, NAMED KNOWN));
     assert_true(matches(SERVICES(DB), KNOWN));
     assert_false(matches(BLOG, KNOWN));
@@ -90,12 +80,5 @@ static void test_identity_of_an_earlier_release_is_its_services(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_identity_of_a_moved_checkout_follows_services_and_image_names),
-        cmocka_unit_test(test_identity_does_not_take_a_port_or_a_path_for_a_tag),
-        cmocka_unit_test(test_identity_survives_edits_in_place_but_not_an_unrelated_file),
-        cmocka_unit_test(test_identity_is_decided_by_an_explicit_name),
-        cmocka_unit_test(test_identity_of_an_earlier_release_is_its_services),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* A port forward's connection (cluster-sim/command/network/connection.h), between a socket pair and
  * a scripted world. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
 #include <lwip/inet_chksum.h>
 #include <lwip/netif.h>
 #include <lwip/priv/tcp_priv.h>
@@ -19,6 +14,7 @@
 #include "cluster-sim/command/network/peer.h"
 #include "cluster-sim/command/network/stack.h"
 #include "cluster-sim/command/state/placement.h"
+#include "tests/unit/support/test.h"
 
 enum { IP_AT = 14, TCP_AT = IP_AT + IP_HLEN, CLIENT_PORT = 40000, WORLD_PORT = 80, ROUNDS = 20 };
 
@@ -146,9 +142,8 @@ static void assert_client_got(const char *expected)
     assert_string_equal(got, expected);
 }
 
-static void test_connection_probe_is_repeated_when_the_world_announces_itself(void **state)
+TEST(test_connection_probe_is_repeated_when_the_world_announces_itself)
 {
-    (void)state;
     const uint32_t first = establish(NULL);
     connection_knock(&connection, false);
     assert_int_equal(sent_end, first);
@@ -159,9 +154,8 @@ static void test_connection_probe_is_repeated_when_the_world_announces_itself(vo
     reset();
 }
 
-static void test_connection_one_byte_is_repeated_to_each_new_leader(void **state)
+TEST(test_connection_one_byte_is_repeated_to_each_new_leader)
 {
-    (void)state;
     const uint32_t first = establish(NULL);
     assert_int_equal(send(client, "k", 1, MSG_NOSIGNAL), 1);
     serve();
@@ -214,27 +208,24 @@ static void lose_first_segment(netif_output_fn output)
     ask_again(wire_first, output);
 }
 
-static void test_connection_fast_retransmit_repeats_only_the_lost_segment(void **state)
+TEST(test_connection_fast_retransmit_repeats_only_the_lost_segment)
 {
-    (void)state;
     lose_first_segment(netif_default->output);
     assert_string_equal(wire, "abcd");
     assert_int_equal(sent_end, wire_first + 1);
     reset();
 }
 
-static void test_connection_data_after_a_refused_fast_retransmit_keeps_its_place(void **state)
+TEST(test_connection_data_after_a_refused_fast_retransmit_keeps_its_place)
 {
-    (void)state;
     lose_first_segment(refuse_packet);
     client_says("XY");
     assert_string_equal(wire, "abcdXY");
     reset();
 }
 
-static void test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place(void **state)
+TEST(test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place)
 {
-    (void)state;
     lose_first_segment(refuse_packet);
     assert_int_equal(shutdown(client, SHUT_WR), 0);
     serve();
@@ -243,9 +234,8 @@ static void test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place(
 }
 
 /* After a timeout the congestion window admits only the first segment. */
-static void test_connection_failover_after_a_refused_fast_retransmit_repeats_it(void **state)
+TEST(test_connection_failover_after_a_refused_fast_retransmit_repeats_it)
 {
-    (void)state;
     const uint32_t first = establish(NULL);
     flood();
     ask_again(first, refuse_packet);
@@ -257,9 +247,8 @@ static void test_connection_failover_after_a_refused_fast_retransmit_repeats_it(
     reset();
 }
 
-static void test_connection_client_gets_only_the_answer_however_it_is_split(void **state)
+TEST(test_connection_client_gets_only_the_answer_however_it_is_split)
 {
-    (void)state;
     const char *const answer = "RFB 003.008\n\x1e\nmore";
     const char *const prompts[] = {"", "\x1e\n", ">>> \x1e\n", "RFB\x1e\x1e\nno RFB \x1e\n"};
     for (size_t at = 0; at < sizeof prompts / sizeof *prompts; at++) {
@@ -276,9 +265,8 @@ static void test_connection_client_gets_only_the_answer_however_it_is_split(void
     }
 }
 
-static void test_connection_prompt_longer_than_the_window_is_discarded(void **state)
+TEST(test_connection_prompt_longer_than_the_window_is_discarded)
 {
-    (void)state;
     char prompt[TCP_MSS] = "";
     memset(prompt, '.', sizeof prompt - 1);
     establish("screen vnc\n");
@@ -290,9 +278,8 @@ static void test_connection_prompt_longer_than_the_window_is_discarded(void **st
     reset();
 }
 
-static void test_connection_that_ends_before_its_answer_ends_for_the_client(void **state)
+TEST(test_connection_that_ends_before_its_answer_ends_for_the_client)
 {
-    (void)state;
     char byte;
     establish("screen vnc\n");
     world_says(">>> \x1e");
@@ -304,9 +291,8 @@ static void test_connection_that_ends_before_its_answer_ends_for_the_client(void
 }
 
 /* A reader that resumes acknowledges the one byte of a window probe. */
-static void test_connection_partly_acknowledged_segment_keeps_it_open(void **state)
+TEST(test_connection_partly_acknowledged_segment_keeps_it_open)
 {
-    (void)state;
     const uint32_t first = establish(NULL);
     flood();
     assert_int_equal(sent_end - first, TCP_SND_BUF);
@@ -321,18 +307,6 @@ static void test_connection_partly_acknowledged_segment_keeps_it_open(void **sta
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_connection_probe_is_repeated_when_the_world_announces_itself),
-        cmocka_unit_test(test_connection_one_byte_is_repeated_to_each_new_leader),
-        cmocka_unit_test(test_connection_fast_retransmit_repeats_only_the_lost_segment),
-        cmocka_unit_test(test_connection_data_after_a_refused_fast_retransmit_keeps_its_place),
-        cmocka_unit_test(test_connection_fin_after_a_refused_fast_retransmit_keeps_its_place),
-        cmocka_unit_test(test_connection_failover_after_a_refused_fast_retransmit_repeats_it),
-        cmocka_unit_test(test_connection_client_gets_only_the_answer_however_it_is_split),
-        cmocka_unit_test(test_connection_prompt_longer_than_the_window_is_discarded),
-        cmocka_unit_test(test_connection_that_ends_before_its_answer_ends_for_the_client),
-        cmocka_unit_test(test_connection_partly_acknowledged_segment_keeps_it_open),
-    };
     stack_init(note_frame, NULL);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

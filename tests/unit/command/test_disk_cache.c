@@ -1,21 +1,16 @@
 /* A node's disk leaves the host's page cache (cluster-sim/command/state/disk_cache.h). */
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk_cache.h"
+#include "tests/unit/support/test.h"
 
 enum { BLOCK_BYTES = 4096, LOOKS_MAX = 60000, LOOK_US = 1000 };
 
@@ -64,18 +59,16 @@ static void write_block(off_t offset)
     assert_true(is_cached(offset));
 }
 
-static void test_disk_cache_piece_is_dropped_even_if_dirty(void **state)
+TEST(test_disk_cache_piece_is_dropped_even_if_dirty, set_up, tear_down)
 {
-    (void)state;
     write_block(DISK_CACHE_PIECE_BYTES);
     assert_int_equal(disk_cache_drop_piece(1, DISK_CACHE_PIECE_BYTES), 0);
     assert_false(is_cached(DISK_CACHE_PIECE_BYTES));
 }
 
-static void test_disk_cache_whole_disk_is_dropped_when_due(void **state)
+TEST(test_disk_cache_whole_disk_is_dropped_when_due, set_up, tear_down)
 {
     uint64_t due_ms = 0;
-    (void)state;
     write_block(2 * DISK_CACHE_PIECE_BYTES);
     disk_cache_tend(node_set_of(1), 5, &due_ms);
     assert_int_equal(due_ms, 5 + DISK_CACHE_AGE_MS_MAX);
@@ -89,11 +82,5 @@ static void test_disk_cache_whole_disk_is_dropped_when_due(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_disk_cache_piece_is_dropped_even_if_dirty, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_disk_cache_whole_disk_is_dropped_when_due, set_up,
-                                        tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* A file that only a passphrase opens (disks/encrypted_file.h): whatever is done to it, nobody
  * reads from it what was not written. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
 #include <sodium.h>
+
+#include "tests/unit/support/test.h"
 
 /* The real one costs a third of a second and 256 MiB for each look into a file. */
 static int derive_quickly(unsigned char *out, unsigned long long bytes, const char *passphrase,
@@ -80,10 +77,9 @@ static enum status read_file(int file, const char *passphrase, size_t bytes)
     return status;
 }
 
-static void test_sealed_file_gives_back_what_was_written(void **state)
+TEST(test_sealed_file_gives_back_what_was_written)
 {
     static const size_t lengths[] = {0, 1, 1000, ENCRYPTED_PIECE_BYTES, LONG_BYTES};
-    (void)state;
     for (unsigned at = 0; at < sizeof lengths / sizeof lengths[0]; at++) {
         int file = make_file(lengths[at]);
         assert_int_equal(read_file(file, "right", lengths[at]), STATUS_OK);
@@ -91,27 +87,24 @@ static void test_sealed_file_gives_back_what_was_written(void **state)
     }
 }
 
-static void test_sealed_file_with_other_passphrase_is_refused(void **state)
+TEST(test_sealed_file_with_other_passphrase_is_refused)
 {
-    (void)state;
     int file = make_file(1000);
     assert_int_equal(read_file(file, "wrong", 1000), STATUS_REFUSED);
     assert_int_equal(read_file(file, "right", 1000), STATUS_OK);
     close(file);
 }
 
-static void test_sealed_file_that_holds_less_or_more_is_corrupt(void **state)
+TEST(test_sealed_file_that_holds_less_or_more_is_corrupt)
 {
-    (void)state;
     int file = make_file(1000);
     assert_int_equal(read_file(file, "right", 1001), STATUS_CORRUPT);
     assert_int_equal(read_file(file, "right", 999), STATUS_CORRUPT);
     close(file);
 }
 
-static void test_sealed_file_with_any_byte_altered_does_not_open(void **state)
+TEST(test_sealed_file_with_any_byte_altered_does_not_open)
 {
-    (void)state;
     int file = make_file(200);
     off_t bytes = lseek(file, 0, SEEK_END);
     for (off_t at = 0; at < bytes; at++) {
@@ -126,9 +119,8 @@ static void test_sealed_file_with_any_byte_altered_does_not_open(void **state)
     close(file);
 }
 
-static void test_sealed_file_cut_anywhere_does_not_open(void **state)
+TEST(test_sealed_file_cut_anywhere_does_not_open)
 {
-    (void)state;
     int file = make_file(200);
     for (off_t bytes = lseek(file, 0, SEEK_END) - 1; bytes >= 0; bytes--) {
         assert_int_equal(ftruncate(file, bytes), 0);
@@ -138,11 +130,10 @@ static void test_sealed_file_cut_anywhere_does_not_open(void **state)
     close(file);
 }
 
-static void test_sealed_file_with_pieces_missing_or_swapped_is_corrupt(void **state)
+TEST(test_sealed_file_with_pieces_missing_or_swapped_is_corrupt)
 {
     enum { SEALED = ENCRYPTED_PIECE_BYTES + ADDED_BYTES };
     static uint8_t first[SEALED], second[SEALED];
-    (void)state;
     int file = make_file(LONG_BYTES);
     off_t place = sizeof(struct encrypted_header);
     assert_int_equal(pread(file, first, SEALED, place), SEALED);
@@ -170,13 +161,5 @@ static int set_up(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sealed_file_gives_back_what_was_written),
-        cmocka_unit_test(test_sealed_file_with_other_passphrase_is_refused),
-        cmocka_unit_test(test_sealed_file_that_holds_less_or_more_is_corrupt),
-        cmocka_unit_test(test_sealed_file_with_any_byte_altered_does_not_open),
-        cmocka_unit_test(test_sealed_file_cut_anywhere_does_not_open),
-        cmocka_unit_test(test_sealed_file_with_pieces_missing_or_swapped_is_corrupt),
-    };
-    return cmocka_run_group_tests(tests, set_up, NULL);
+    return tests_run(set_up, NULL);
 }

@@ -1,21 +1,16 @@
 /* What a machine keeps of its node's past (cluster-sim/command/state/event_file.h): lines of logs
  * and of files `events`, however they were written, cut or repeated. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/log_rotation.h"
 #include "tests/unit/command/file_limit.h"
+#include "tests/unit/support/test.h"
 
 static char directory[] = "/tmp/eidolon-events-XXXXXX";
 
@@ -61,9 +56,8 @@ static struct event_list load(uint64_t since_ms)
     return list;
 }
 
-static void test_event_file_of_a_log_takes_the_marked_lines_alone(void **state)
+TEST(test_event_file_of_a_log_takes_the_marked_lines_alone, set_up, tear_down)
 {
-    (void)state;
     write_log("w", "0.001 info boot: node 1 of 3\n"
                    "0.002 info event 1700000000001 start node 1 starts\n"
                    "1.000 info world: 0.1 info event 5 start forged by a program\n"
@@ -83,9 +77,8 @@ static void test_event_file_of_a_log_takes_the_marked_lines_alone(void **state)
     event_list_free(&list);
 }
 
-static void test_event_file_outlives_the_log_and_tells_each_event_once(void **state)
+TEST(test_event_file_outlives_the_log_and_tells_each_event_once, set_up, tear_down)
 {
-    (void)state;
     write_log("w", "1.0 warning event 1700000000001 node node 2 is lost\n");
     event_keep(1);
     event_keep(1); /* the first time was cut short before the log was set aside */
@@ -104,9 +97,8 @@ static void test_event_file_outlives_the_log_and_tells_each_event_once(void **st
     event_list_free(&list);
 }
 
-static void test_event_file_is_bounded_and_keeps_the_newest(void **state)
+TEST(test_event_file_is_bounded_and_keeps_the_newest, set_up, tear_down)
 {
-    (void)state;
     struct stat about;
     char last[32] = "";
     for (unsigned at = 0; at < 12000; at++) {
@@ -127,9 +119,8 @@ static void test_event_file_is_bounded_and_keeps_the_newest(void **state)
     event_list_free(&list);
 }
 
-static void test_event_list_that_is_full_lets_the_oldest_go(void **state)
+TEST(test_event_list_that_is_full_lets_the_oldest_go, set_up, tear_down)
 {
-    (void)state;
     struct event_list list = {.events = NULL};
     char line[64];
     for (unsigned at = 1; at <= 2 * COMMAND_EVENTS_MAX + 1; at++) {
@@ -151,9 +142,8 @@ static void report(void *context, const struct event *event)
     told++;
 }
 
-static void test_event_follow_tells_each_line_once_also_of_a_log_that_begins_anew(void **state)
+TEST(test_event_follow_tells_each_line_once_also_of_a_log_that_begins_anew, set_up, tear_down)
 {
-    (void)state;
     uint64_t from = event_log_end(1);
     told = 0;
     write_log("w", "1.0 info event 1700000000001 start one\n1.0 info event 1700000000002 sta");
@@ -173,9 +163,8 @@ static void note_stop(void)
     event_note(1, EVENT_INFO, EVENT_STOP, "node 1 was ended");
 }
 
-static void test_event_file_on_a_full_disk_does_not_damage_the_next_event(void **state)
+TEST(test_event_file_on_a_full_disk_does_not_damage_the_next_event, set_up, tear_down)
 {
-    (void)state;
     assert_true(file_limit_run(16, false, note_stop));
     note_stop();
     struct event_list list = load(0);
@@ -196,9 +185,8 @@ static off_t size_of(const char *path)
     return stat(path, &about) == 0 ? about.st_size : -1;
 }
 
-static void test_log_rotation_that_fails_or_is_killed_changes_nothing(void **state)
+TEST(test_log_rotation_that_fails_or_is_killed_changes_nothing, set_up, tear_down)
 {
-    (void)state;
     const off_t bytes = 2 * (off_t)COMMAND_LOG_BYTES_MAX + 1; /* it grows while rotation fails */
     write_log("w", "older");
     assert_int_equal(rename("node1/node.log", "node1/node.log.1"), 0);
@@ -220,15 +208,5 @@ static void test_log_rotation_that_fails_or_is_killed_changes_nothing(void **sta
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_event_file_of_a_log_takes_the_marked_lines_alone),
-        TEST(test_event_file_outlives_the_log_and_tells_each_event_once),
-        TEST(test_event_file_is_bounded_and_keeps_the_newest),
-        TEST(test_event_list_that_is_full_lets_the_oldest_go),
-        TEST(test_event_follow_tells_each_line_once_also_of_a_log_that_begins_anew),
-        TEST(test_event_file_on_a_full_disk_does_not_damage_the_next_event),
-        TEST(test_log_rotation_that_fails_or_is_killed_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

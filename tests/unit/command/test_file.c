@@ -1,17 +1,13 @@
 /* Small files of the command (cluster-sim/command/base/file.h) over a loss of power: a new name is kept once
  * its folder was flushed behind the rename, and not before. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "tests/unit/support/test.h"
 
 static bool name_kept;
 
@@ -36,9 +32,8 @@ static int watched_fsync(int descriptor)
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command is in no library */
 #include "cluster-sim/command/base/file.c"
 
-static void test_file_that_was_written_keeps_its_name_over_a_loss_of_power(void **state)
+TEST(test_file_that_was_written_keeps_its_name_over_a_loss_of_power)
 {
-    (void)state;
     char directory[] = "/tmp/eidolon-file-XXXXXX";
     char content[8];
     char path[64];
@@ -58,8 +53,5 @@ static void test_file_that_was_written_keeps_its_name_over_a_loss_of_power(void 
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_file_that_was_written_keeps_its_name_over_a_loss_of_power),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

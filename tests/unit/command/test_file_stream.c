@@ -1,11 +1,6 @@
 /* The rules of `compose cp`, hostile streams, and tar archives. Each test has a directory of its
  * own, and uses the shell to make and to inspect files. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +10,7 @@
 #include "cluster-sim/command/compose/data/tar.h"
 #include "objects/programs/file_stream/pack.h"
 #include "objects/programs/file_stream/unpack.h"
+#include "tests/unit/support/test.h"
 
 static struct stream stream;
 static char top[64];
@@ -103,7 +99,7 @@ static bool write_tar(void)
     return is_done;
 }
 
-static void test_paths_follow_the_rules_of_docker(void **state)
+TEST(test_paths_follow_the_rules_of_docker, set_up, tear_down)
 {
     static const struct {
         const char *source, *name, *destination, *check; /* NULL: it fails */
@@ -123,7 +119,6 @@ static void test_paths_follow_the_rules_of_docker(void **state)
         {"file", "tree", "into", NULL},
         {"tree", "link", "into", NULL},
     };
-    (void)state;
     for (size_t at = 0; at < sizeof cases / sizeof *cases; at++) {
         pack(cases[at].source, false);
         if (unpack(cases[at].destination, cases[at].name) != (cases[at].check != NULL)) {
@@ -133,7 +128,7 @@ static void test_paths_follow_the_rules_of_docker(void **state)
     }
 }
 
-static void test_nothing_lands_outside_the_destination(void **state)
+TEST(test_nothing_lands_outside_the_destination, set_up, tear_down)
 {
     const struct {
         mode_t mode;
@@ -147,7 +142,6 @@ static void test_nothing_lands_outside_the_destination(void **state)
                  {S_IFLNK, "", "outside"},
                  {S_IFREG, "hard", "exit/old"},
                  {S_IFREG, "hard", "../outside/old"}};
-    (void)state;
     for (size_t at = 0; at < sizeof cases / sizeof *cases; at++) {
         begin_stream();
         add(S_IFLNK, "exit", "../outside");
@@ -162,9 +156,8 @@ static void test_nothing_lands_outside_the_destination(void **state)
     assert_false(unpack("made", "name"));
 }
 
-static void test_links_are_replaced_and_privileges_are_dropped(void **state)
+TEST(test_links_are_replaced_and_privileges_are_dropped, set_up, tear_down)
 {
-    (void)state;
     shell("ln -s ../outside/old into/soft && ln outside/old into/hard");
     begin_stream();
     add(S_IFREG, "soft", "");
@@ -175,9 +168,8 @@ static void test_links_are_replaced_and_privileges_are_dropped(void **state)
     shell("[ ! -L into/soft ] && [ $(stat -c %a into/hard) = 755 ] && [ ! -e into/device ]");
 }
 
-static void test_a_truncated_stream_leaves_the_old_file_and_no_valid_archive(void **state)
+TEST(test_a_truncated_stream_leaves_the_old_file_and_no_valid_archive, set_up, tear_down)
 {
-    (void)state;
     pack("file", false);
     assert_int_equal(ftruncate(fileno(stream.file), sizeof(struct stream_header) + 2), 0);
     assert_false(unpack("outside/old", "file"));
@@ -188,9 +180,8 @@ static void test_a_truncated_stream_leaves_the_old_file_and_no_valid_archive(voi
     assert_false(read_tar("[ -s a.tar ]"));
 }
 
-static void test_archives_agree_with_gnu_tar(void **state)
+TEST(test_archives_agree_with_gnu_tar, set_up, tear_down)
 {
-    (void)state;
     shell("cd tree && ln sub/file $(printf '\\303\\251%0200d' 0) && ln -s $(printf %0300d 0) soft "
           "&& echo x >sparse && truncate -s 1M sparse && mkfifo pipe && chmod 1710 sub");
     assert_true(read_tar("tar -cSzf a.tar --format=posix -C tree ."));
@@ -203,9 +194,8 @@ static void test_archives_agree_with_gnu_tar(void **state)
     shell("[ -z \"$(LC_ALL=C.UTF-8 tar -df a.tar -C tree 2>&1)\" ] && tar -tvf a.tar | grep -q ^h");
 }
 
-static void test_a_damaged_archive_is_refused(void **state)
+TEST(test_a_damaged_archive_is_refused, set_up, tear_down)
 {
-    (void)state;
     assert_false(read_tar(": >a.tar"));
     assert_false(read_tar("seq 1000 >a.tar"));
     assert_false(read_tar("tar -cf a.tar -T /dev/null"));
@@ -218,14 +208,5 @@ static void test_a_damaged_archive_is_refused(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_paths_follow_the_rules_of_docker),
-        TEST(test_nothing_lands_outside_the_destination),
-        TEST(test_links_are_replaced_and_privileges_are_dropped),
-        TEST(test_a_truncated_stream_leaves_the_old_file_and_no_valid_archive),
-        TEST(test_archives_agree_with_gnu_tar),
-        TEST(test_a_damaged_archive_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

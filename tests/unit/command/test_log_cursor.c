@@ -1,16 +1,11 @@
 /* Following a node's log, and the times of `compose logs`. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/compose/cli/log_time.h"
 #include "cluster-sim/command/nodes/log_cursor.h"
+#include "tests/unit/support/test.h"
 
 enum { LINE = 20 };
 
@@ -64,10 +59,9 @@ static void expect(unsigned first, unsigned end, bool has_gap)
     assert_int_equal(cursor.has_gap, has_gap);
 }
 
-static void test_cursor_tail_has_the_last_lines_of_a_file_or_a_ring(void **state)
+TEST(test_cursor_tail_has_the_last_lines_of_a_file_or_a_ring)
 {
     static const unsigned counts[] = {0, 1, 409, 410, 2048, 30000};
-    (void)state;
     for (unsigned at = 0; at < 6 * 6 * 2; at++) {
         const unsigned lines = counts[at % 6], tail = counts[at / 6 % 6],
                        lost = at / 36 * lines / 2;
@@ -79,9 +73,8 @@ static void test_cursor_tail_has_the_last_lines_of_a_file_or_a_ring(void **state
     }
 }
 
-static void test_cursor_crosses_a_rotation_whichever_read_fails(void **state)
+TEST(test_cursor_crosses_a_rotation_whichever_read_fails)
 {
-    (void)state;
     for (unsigned at = 0; at < 24; at++) {
         const unsigned end = at % 2 == 0 ? 4001 : 9000; /* shorter or longer than before */
         begin(3000);
@@ -95,9 +88,8 @@ static void test_cursor_crosses_a_rotation_whichever_read_fails(void **state)
     }
 }
 
-static void test_cursor_reports_a_rotation_whose_older_log_is_out_of_reach(void **state)
+TEST(test_cursor_reports_a_rotation_whose_older_log_is_out_of_reach)
 {
-    (void)state;
     begin(3000);
     expect(0, 3000, false);
     current.end = 0;
@@ -105,9 +97,8 @@ static void test_cursor_reports_a_rotation_whose_older_log_is_out_of_reach(void 
     expect(4000, 9000, true);
 }
 
-static void test_cursor_repeats_nothing_after_a_power_cut_took_the_end(void **state)
+TEST(test_cursor_repeats_nothing_after_a_power_cut_took_the_end)
 {
-    (void)state;
     begin(3000);
     expect(0, 3000, false);
     current.end -= (size_t)100 * LINE;
@@ -115,9 +106,8 @@ static void test_cursor_repeats_nothing_after_a_power_cut_took_the_end(void **st
     expect(3000, 3500, false);
 }
 
-static void test_cursor_reports_a_ring_that_overtook_it(void **state)
+TEST(test_cursor_reports_a_ring_that_overtook_it)
 {
-    (void)state;
     begin(3000);
     expect(0, 3000, false);
     add(&current, 3000, 9000);
@@ -125,7 +115,7 @@ static void test_cursor_reports_a_ring_that_overtook_it(void **state)
     expect(5000, 9000, true);
 }
 
-static void test_time_has_the_forms_of_docker(void **state)
+TEST(test_time_has_the_forms_of_docker)
 {
     static const struct {
         const char *text;
@@ -148,7 +138,6 @@ static void test_time_has_the_forms_of_docker(void **state)
                  {"2026-02-30", 0},
                  {"2026-01-01T", 0},
                  {"2026-01-01T10:00Zx", 0}};
-    (void)state;
     assert_int_equal(setenv("TZ", "CET-1", 1), 0);
     for (size_t at = 0; at < sizeof cases / sizeof *cases; at++) {
         int64_t ms = 0;
@@ -159,13 +148,5 @@ static void test_time_has_the_forms_of_docker(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_cursor_tail_has_the_last_lines_of_a_file_or_a_ring),
-        cmocka_unit_test(test_cursor_crosses_a_rotation_whichever_read_fails),
-        cmocka_unit_test(test_cursor_reports_a_rotation_whose_older_log_is_out_of_reach),
-        cmocka_unit_test(test_cursor_repeats_nothing_after_a_power_cut_took_the_end),
-        cmocka_unit_test(test_cursor_reports_a_ring_that_overtook_it),
-        cmocka_unit_test(test_time_has_the_forms_of_docker),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* Plans of `node add`, `remove` and `replace`. A cluster is written with a letter for each number:
  * Voter, Spare, Leaving or `-`, in lower case if the node is down. Node 1 is on host `a`. */
 #include <ctype.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/fleet/members/plan.h"
 #include "cluster-sim/command/nodes/roster/choice.h"
+#include "tests/unit/support/test.h"
 
 static const char letters[] = "-VSL";
 static struct plan_facts facts;
@@ -73,9 +68,8 @@ static void expect_refusal(const char *cluster, enum plan_verb verb, const char 
     assert_string_equal(strstr(refusal, reason) != NULL ? reason : refusal, reason);
 }
 
-static void test_add_fills_gaps_and_keeps_the_voters_odd(void **state)
+TEST(test_add_fills_gaps_and_keeps_the_voters_odd)
 {
-    (void)state;
     expect("-V", PLAN_ADD, "xy", "VVV--");
     expect("VVV", PLAN_ADD, "x+", "VVVS-");
     expect("VS", PLAN_ADD, "x", "VVV--");
@@ -88,23 +82,20 @@ static void test_add_fills_gaps_and_keeps_the_voters_odd(void **state)
     expect_refusal("VVV", PLAN_ADD, "b+", OUTCOME_FAILED, "a voter");
 }
 
-static void test_finished_request_plans_nothing(void **state)
+TEST(test_finished_request_plans_nothing)
 {
-    (void)state;
     expect("VVV", PLAN_ADD, "bc", "");
     expect("-VVV", PLAN_REPLACE, "ad", "");
 }
 
-static void test_replace_never_succeeds_while_the_named_node_keeps_its_key(void **state)
+TEST(test_replace_never_succeeds_while_the_named_node_keeps_its_key)
 {
-    (void)state;
     expect_refusal("VVV", PLAN_REPLACE, "3c", OUTCOME_FAILED, "leave HOST out");
     expect_refusal("VVV", PLAN_REPLACE, "cc", OUTCOME_FAILED, "leave HOST out");
 }
 
-static void test_remove_gives_the_votes_to_healthy_nodes(void **state)
+TEST(test_remove_gives_the_votes_to_healthy_nodes)
 {
-    (void)state;
     expect("VVVVV", PLAN_REMOVE, "1e", "LVVVL -VVV-");
     expect("VVvS", PLAN_REMOVE, "3", "VVLV- VV-V-");
     expect("VvVVV", PLAN_REMOVE, "5", "VSVVL VSVV-");
@@ -121,18 +112,16 @@ static void test_remove_gives_the_votes_to_healthy_nodes(void **state)
     expect_refusal("VVV", PLAN_REMOVE, "2b", OUTCOME_USAGE, "twice");
 }
 
-static void test_spare_that_votes_for_a_dead_node_is_not_removed_first(void **state)
+TEST(test_spare_that_votes_for_a_dead_node_is_not_removed_first)
 {
-    (void)state;
     given("VvVS");
     facts.voting = facts.ready;
     assert_int_equal(request(PLAN_REMOVE, "4"), OUTCOME_FAILED);
     assert_int_equal(request(PLAN_REMOVE, "2"), OUTCOME_OK);
 }
 
-static void test_later_roster_of_a_revoked_administrator_is_not_chosen(void **state)
+TEST(test_later_roster_of_a_revoked_administrator_is_not_chosen)
 {
-    (void)state;
     static struct roster offers[3];
     const struct roster_head known = {.admins = {{{1}, "owner"}, {{2}, "ann"}}};
     FOR_EACH_NODE (node, node_set_up_to(2)) {
@@ -146,9 +135,8 @@ static void test_later_roster_of_a_revoked_administrator_is_not_chosen(void **st
     assert_int_equal(roster_choose(offers, node_set_up_to(2), &known), 0);
 }
 
-static void test_only_a_loss_of_votes_or_copies_needs_consent(void **state)
+TEST(test_only_a_loss_of_votes_or_copies_needs_consent)
 {
-    (void)state;
     const char *const clusters[] = {"VVV", "VVv", "VVSV", "VVvS", "VVsV", "VVLV"};
     for (unsigned at = 0; at < 6; at++) {
         given(clusters[at]);
@@ -157,9 +145,8 @@ static void test_only_a_loss_of_votes_or_copies_needs_consent(void **state)
     }
 }
 
-static void test_replace_adds_first_where_it_can(void **state)
+TEST(test_replace_adds_first_where_it_can)
 {
-    (void)state;
     expect("V", PLAN_REPLACE, "1x", "VS--- LV--- -V---");
     expect("VVVS", PLAN_REPLACE, "dx", "VVVSS VVVLS VVV-S");
     expect("VVv", PLAN_REPLACE, "3x", "VVV--");
@@ -172,9 +159,8 @@ static void test_replace_adds_first_where_it_can(void **state)
     expect_refusal("VVV", PLAN_REPLACE, "4x", OUTCOME_NOT_FOUND, "no node 4");
 }
 
-static void test_replace_goes_on_without_its_plan(void **state)
+TEST(test_replace_goes_on_without_its_plan)
 {
-    (void)state;
     expect("VVVS", PLAN_REPLACE, "3d", "VVLV- VV-V-");
     expect("VVLV", PLAN_REPLACE, "3d", "VVLV- VV-V-");
     expect("VVVSS", PLAN_REPLACE, "4e", "VVVLS VVV-S");
@@ -185,9 +171,8 @@ static void test_replace_goes_on_without_its_plan(void **state)
     assert_int_equal(request(PLAN_REPLACE, "2d"), OUTCOME_OK);
 }
 
-static void test_successor_inherits_settings_but_never_an_earlier_key(void **state)
+TEST(test_successor_inherits_settings_but_never_an_earlier_key)
 {
-    (void)state;
     given("VVv");
     facts.members[2].entry.lead = ROSTER_LEAD_AVOID;
     facts.members[2].memory_mib = 300;
@@ -202,9 +187,8 @@ static void test_successor_inherits_settings_but_never_an_earlier_key(void **sta
     assert_int_equal(facts.members[2].memory_mib, 300);
 }
 
-static void test_plan_is_found_again_after_each_step_unless_overtaken(void **state)
+TEST(test_plan_is_found_again_after_each_step_unless_overtaken)
 {
-    (void)state;
     unsigned done;
     expect("VVV", PLAN_REPLACE, "1x", "VVVS- LVVV- -VVV-");
     facts.members[1].memory_mib = 300; /* by `node set` in between */
@@ -219,9 +203,8 @@ static void test_plan_is_found_again_after_each_step_unless_overtaken(void **sta
     assert_false(member_plan_locate(&plan, facts.members, &done));
 }
 
-static void test_plan_is_found_again_after_its_new_host_was_deployed(void **state)
+TEST(test_plan_is_found_again_after_its_new_host_was_deployed)
 {
-    (void)state;
     unsigned done;
     expect("VVV", PLAN_REPLACE, "1x", "VVVS- LVVV- -VVV-");
     member_plan_apply(&plan, 0, facts.members);
@@ -231,9 +214,8 @@ static void test_plan_is_found_again_after_its_new_host_was_deployed(void **stat
     assert_false(member_plan_locate(&plan, facts.members, &done));
 }
 
-static void test_every_removal_leaves_an_odd_and_healthy_quorum(void **state)
+TEST(test_every_removal_leaves_an_odd_and_healthy_quorum)
 {
-    (void)state;
     unsigned accepted = 0;
     for (unsigned each = 0; each < 6 * 6 * 6 * 6 * 6 * 32; each++) {
         char cluster[6] = "", words[6] = "";
@@ -258,20 +240,5 @@ static void test_every_removal_leaves_an_odd_and_healthy_quorum(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_add_fills_gaps_and_keeps_the_voters_odd),
-        cmocka_unit_test(test_finished_request_plans_nothing),
-        cmocka_unit_test(test_replace_never_succeeds_while_the_named_node_keeps_its_key),
-        cmocka_unit_test(test_remove_gives_the_votes_to_healthy_nodes),
-        cmocka_unit_test(test_spare_that_votes_for_a_dead_node_is_not_removed_first),
-        cmocka_unit_test(test_later_roster_of_a_revoked_administrator_is_not_chosen),
-        cmocka_unit_test(test_only_a_loss_of_votes_or_copies_needs_consent),
-        cmocka_unit_test(test_replace_adds_first_where_it_can),
-        cmocka_unit_test(test_replace_goes_on_without_its_plan),
-        cmocka_unit_test(test_successor_inherits_settings_but_never_an_earlier_key),
-        cmocka_unit_test(test_plan_is_found_again_after_each_step_unless_overtaken),
-        cmocka_unit_test(test_plan_is_found_again_after_its_new_host_was_deployed),
-        cmocka_unit_test(test_every_removal_leaves_an_odd_and_healthy_quorum),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

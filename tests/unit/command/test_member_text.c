@@ -1,23 +1,17 @@
 /* The two texts about members: a roster's settings, and the lines of DIR/cluster. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/member_settings.h"
+#include "tests/unit/support/test.h"
 
-static void test_member_settings_unknown_lines_are_kept(void **state)
+TEST(test_member_settings_unknown_lines_are_kept)
 {
     static const char text[] =
         "node 2 host root@b\nnode 2 agent_port 7011\nnode 5 memory_mib 512\n"
         "node 5 cores 2\nnode 5 machine medium\nnode 2 rack 7\nlater setting\n";
     struct member_settings settings;
     char again[ROSTER_SETTINGS_BYTES];
-    (void)state;
     assert_true(member_settings_parse(text, &settings));
     assert_string_equal(settings.nodes[1].host, "root@b");
     assert_string_equal(settings.other, "node 2 rack 7\nlater setting\n");
@@ -25,7 +19,7 @@ static void test_member_settings_unknown_lines_are_kept(void **state)
     assert_string_equal(again, text);
 }
 
-static void test_member_settings_invalid_values_are_refused(void **state)
+TEST(test_member_settings_invalid_values_are_refused)
 {
     static const char *const texts[] = {
         "node 0 host a",       "node 6 host a",        "node -1 host a",  "node 1 host",
@@ -33,17 +27,15 @@ static void test_member_settings_invalid_values_are_refused(void **state)
         "node 1 memory_mib 0", "node 1 machine cloud", "node 1 cores 17",
     };
     struct member_settings settings;
-    (void)state;
     for (size_t at = 0; at < sizeof texts / sizeof texts[0]; at++) {
         assert_false(member_settings_parse(texts[at], &settings));
     }
 }
 
-static void test_member_settings_long_text_is_refused(void **state)
+TEST(test_member_settings_long_text_is_refused)
 {
     struct member_settings settings;
     char text[ROSTER_SETTINGS_BYTES];
-    (void)state;
     memset(text, 'a', sizeof text);
     assert_false(member_settings_parse(text, &settings));
     text[sizeof text - 2] = 0;
@@ -55,11 +47,10 @@ static void test_member_settings_long_text_is_refused(void **state)
     assert_false(member_settings_parse(text, &settings));
 }
 
-static void test_member_lines_gaps_and_roles_are_kept(void **state)
+TEST(test_member_lines_gaps_and_roles_are_kept)
 {
     struct cluster cluster = {.generation = 7, .memory_mib = 256};
     char text[MEMBER_LINES_BYTES_MAX];
-    (void)state;
     assert_true(member_lines_parse(&cluster, "2 voter prefer 020000000002 0 0 b"));
     assert_true(member_lines_parse(&cluster, "5 spare avoid 020000000005 512 7011 root@e"));
     assert_int_equal(cluster_voters(&cluster), node_set_of(2));
@@ -75,7 +66,7 @@ static void test_member_lines_gaps_and_roles_are_kept(void **state)
                         "member 5 spare avoid 020000000005 512 7011 root@e\nnode_cores 5 2\n");
 }
 
-static void test_member_lines_invalid_ones_are_refused(void **state)
+TEST(test_member_lines_invalid_ones_are_refused)
 {
     static const char *const lines[] = {
         "2 voter any 020000000002 0 0 -",
@@ -87,7 +78,6 @@ static void test_member_lines_invalid_ones_are_refused(void **state)
         "1 voter any 020000000002 0 65536 -",
         "1 voter any 020000000002 0 0",
     };
-    (void)state;
     for (size_t at = 0; at < sizeof lines / sizeof lines[0]; at++) {
         struct cluster cluster = {.members = node_set_of(2)};
         assert_false(member_lines_parse(&cluster, lines[at]));
@@ -96,12 +86,5 @@ static void test_member_lines_invalid_ones_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_member_settings_unknown_lines_are_kept),
-        cmocka_unit_test(test_member_settings_invalid_values_are_refused),
-        cmocka_unit_test(test_member_settings_long_text_is_refused),
-        cmocka_unit_test(test_member_lines_gaps_and_roles_are_kept),
-        cmocka_unit_test(test_member_lines_invalid_ones_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

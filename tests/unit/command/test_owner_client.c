@@ -1,14 +1,8 @@
 /* The blocking client and the remote disk, against a server on 127.0.0.1. The server runs whenever
  * the client would block, so round trips can be counted. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/agent/owner_listener.h"
 #include "cluster-sim/command/base/file.h"
@@ -17,6 +11,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/random.h"
 #include "include/agent.h"
+#include "tests/unit/support/test.h"
 
 enum { BLOCK = 4096, CHUNK = OWNER_DATA_BYTES_MAX, DISK = (8 << 20) + BLOCK, LONG_MS = 30000 };
 
@@ -151,9 +146,8 @@ static void check_streamed(void)
     assert_true(lab.moved_bytes / lab.round_trips >= 4 * CHUNK);
 }
 
-static void test_owner_client_upload_is_pipelined(void **state)
+TEST(test_owner_client_upload_is_pipelined, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(owner_client_connect(lab.client), STATUS_OK);
     for (size_t at = 0; at + CHUNK <= DISK; at += CHUNK) {
         assert_int_equal(owner_client_send(lab.client, "put", image + at, CHUNK, LONG_MS),
@@ -164,9 +158,8 @@ static void test_owner_client_upload_is_pipelined(void **state)
     check_streamed();
 }
 
-static void test_owner_client_failed_chunk_fails_the_upload(void **state)
+TEST(test_owner_client_failed_chunk_fails_the_upload, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(owner_client_connect(lab.client), STATUS_OK);
     assert_int_equal(owner_client_send(lab.client, "fail", image, 1, LONG_MS), STATUS_OK);
     assert_int_equal(owner_client_send(lab.client, "put", image, 1, LONG_MS), STATUS_OK);
@@ -175,9 +168,8 @@ static void test_owner_client_failed_chunk_fails_the_upload(void **state)
     assert_int_equal(owner_client_ask(lab.client, "put", LONG_MS, NULL), STATUS_OK);
 }
 
-static void test_owner_client_replies_come_in_the_order_of_requests(void **state)
+TEST(test_owner_client_replies_come_in_the_order_of_requests, set_up, tear_down)
 {
-    (void)state;
     struct owner_reply reply;
     assert_int_equal(owner_client_connect(lab.client), STATUS_OK);
     assert_int_equal(owner_client_send(lab.client, "keep", NULL, 0, LONG_MS), STATUS_OK);
@@ -190,18 +182,16 @@ static void test_owner_client_replies_come_in_the_order_of_requests(void **state
     assert_int_equal(owner_client_receive(lab.client, &reply), STATUS_BUSY);
 }
 
-static void test_owner_client_old_agent_gets_no_data(void **state)
+TEST(test_owner_client_old_agent_gets_no_data, set_up, tear_down)
 {
-    (void)state;
     lab.old = true;
     assert_int_equal(owner_client_connect(lab.client), STATUS_OK);
     assert_int_equal(owner_client_send(lab.client, "put", image, 1, LONG_MS), STATUS_UNSUPPORTED);
     assert_int_equal(owner_client_ask(lab.client, "put", LONG_MS, NULL), STATUS_OK);
 }
 
-static void test_owner_client_silent_server_times_out(void **state)
+TEST(test_owner_client_silent_server_times_out, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(owner_client_connect(lab.client), STATUS_OK);
     assert_int_equal(owner_client_ask(lab.client, "keep", 1, NULL), STATUS_TIMED_OUT);
     assert_int_equal(owner_client_flush(lab.client), STATUS_TIMED_OUT);
@@ -209,9 +199,8 @@ static void test_owner_client_silent_server_times_out(void **state)
     assert_int_equal(owner_client_ask(lab.client, "put", LONG_MS, NULL), STATUS_OK);
 }
 
-static void test_owner_client_other_identity_is_refused(void **state)
+TEST(test_owner_client_other_identity_is_refused, set_up, tear_down)
 {
-    (void)state;
     node = owner;
     assert_int_equal(owner_client_connect(lab.client), STATUS_REFUSED);
 }
@@ -244,17 +233,15 @@ static void check_whole_disk(void)
     }
 }
 
-static void test_owner_client_sequential_disk_reads_are_pipelined(void **state)
+TEST(test_owner_client_sequential_disk_reads_are_pipelined, set_up, tear_down)
 {
-    (void)state;
     check_whole_disk();
     assert_int_equal(lab.moved_bytes, DISK);
     check_streamed();
 }
 
-static void test_owner_client_scattered_disk_reads_fetch_one_chunk_each(void **state)
+TEST(test_owner_client_scattered_disk_reads_fetch_one_chunk_each, set_up, tear_down)
 {
-    (void)state;
     open_disk();
     for (size_t at = 40; at > 0; at--) {
         check_read(3 * at * CHUNK + 77, STATUS_OK);
@@ -263,9 +250,8 @@ static void test_owner_client_scattered_disk_reads_fetch_one_chunk_each(void **s
     check_read(2 * CHUNK - 5, STATUS_OK);
 }
 
-static void test_owner_client_exact_disk_reads_fetch_one_block_each(void **state)
+TEST(test_owner_client_exact_disk_reads_fetch_one_block_each, set_up, tear_down)
 {
-    (void)state;
     open_disk();
     host_disk_expect_scattered(lab.disk);
     for (size_t at = 1; at <= 40; at++) {
@@ -280,16 +266,14 @@ static void test_owner_client_exact_disk_reads_fetch_one_block_each(void **state
     }
 }
 
-static void test_owner_client_bad_first_sector_costs_one_block(void **state)
+TEST(test_owner_client_bad_first_sector_costs_one_block, set_up, tear_down)
 {
-    (void)state;
     lab.bad_offset = 0;
     check_whole_disk();
 }
 
-static void test_owner_client_disk_reconnects_unless_the_agent_is_gone(void **state)
+TEST(test_owner_client_disk_reconnects_unless_the_agent_is_gone, set_up, tear_down)
 {
-    (void)state;
     open_disk();
     owner_server_close(lab.listener.server);
     check_read(9 * CHUNK, STATUS_OK);
@@ -299,28 +283,5 @@ static void test_owner_client_disk_reconnects_unless_the_agent_is_gone(void **st
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_owner_client_upload_is_pipelined, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_failed_chunk_fails_the_upload, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_replies_come_in_the_order_of_requests,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_old_agent_gets_no_data, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_silent_server_times_out, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_other_identity_is_refused, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_sequential_disk_reads_are_pipelined,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_scattered_disk_reads_fetch_one_chunk_each,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_exact_disk_reads_fetch_one_block_each,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_bad_first_sector_costs_one_block, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_owner_client_disk_reconnects_unless_the_agent_is_gone,
-                                        set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

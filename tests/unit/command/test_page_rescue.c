@@ -1,18 +1,13 @@
 /* The command reads a world from damaged disks whose checkpoints are of three different epochs
  * (cluster-sim/command/disks/page_rescue.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/state/disk.h"
 #include "consensus/log_internal.h"
 #include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 5000, BLOCKS_MAX = 256 };
 
@@ -176,9 +171,8 @@ static int tear_down(void **state)
 }
 
 /* The first has the oldest checkpoint, and the last the newest. */
-static void test_any_one_bad_block_of_the_store_loses_nothing(void **state)
+TEST(test_any_one_bad_block_of_the_store_loses_nothing, NULL, heal)
 {
-    (void)state;
     for (unsigned own = 1; own <= nodes->count; own += 2) {
         const struct disk intact = survey(own);
         for (unsigned at = 0; at < intact.read_count; at++) {
@@ -193,9 +187,8 @@ static void test_any_one_bad_block_of_the_store_loses_nothing(void **state)
     }
 }
 
-static void test_block_of_the_only_disk_costs_the_pages_below_it(void **state)
+TEST(test_block_of_the_only_disk_costs_the_pages_below_it, NULL, heal)
 {
-    (void)state;
     unsigned pages = 0, leaves = 0, roots = 0;
     disks[1].is_gone = disks[2].is_gone = true;
     const struct disk intact = survey(3);
@@ -213,9 +206,8 @@ static void test_block_of_the_only_disk_costs_the_pages_below_it(void **state)
 }
 
 /* The last block that is read is a leaf or a page. */
-static void test_disk_that_stops_answering_is_no_loss(void **state)
+TEST(test_disk_that_stops_answering_is_no_loss, NULL, heal)
 {
-    (void)state;
     disks[1].is_gone = disks[2].is_gone = true;
     const struct disk intact = survey(3);
     disks[3].bad_offset = intact.reads[intact.read_count - 1];
@@ -228,18 +220,16 @@ static void test_disk_that_stops_answering_is_no_loss(void **state)
     assert_int_equal(result.lost, 0);
 }
 
-static void test_unreadable_sector_in_the_unused_log_costs_nothing(void **state)
+TEST(test_unreadable_sector_in_the_unused_log_costs_nothing, NULL, heal)
 {
-    (void)state;
     disks[1].is_gone = disks[2].is_gone = true;
     disks[3].bad_offset = disk_store_offset(NODES_DISK_BYTES) - DISK_BLOCK_BYTES;
     disks[3].failure = STATUS_IO_ERROR;
     assert_true(read_world(3, 0).is_whole);
 }
 
-static void test_unreadable_end_of_the_log_is_reported(void **state)
+TEST(test_unreadable_end_of_the_log_is_reported, NULL, heal)
 {
-    (void)state;
     char reason[REASON_BYTES_MAX];
     struct disk_knowledge whole, cut;
     struct store_file *file = open_disk(3);
@@ -266,9 +256,8 @@ enum status __wrap_log_open(struct log *log, uint64_t offset, uint64_t bytes, ui
 }
 
 /* A second attempt would succeed. */
-static void test_corrupt_log_is_read_once(void **state)
+TEST(test_corrupt_log_is_read_once, NULL, heal)
 {
-    (void)state;
     char reason[REASON_BYTES_MAX];
     struct disk_knowledge knowledge;
     struct store_file *file = open_disk(3);
@@ -280,13 +269,5 @@ static void test_corrupt_log_is_read_once(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_any_one_bad_block_of_the_store_loses_nothing, heal),
-        cmocka_unit_test_teardown(test_block_of_the_only_disk_costs_the_pages_below_it, heal),
-        cmocka_unit_test_teardown(test_disk_that_stops_answering_is_no_loss, heal),
-        cmocka_unit_test_teardown(test_unreadable_sector_in_the_unused_log_costs_nothing, heal),
-        cmocka_unit_test_teardown(test_unreadable_end_of_the_log_is_reported, heal),
-        cmocka_unit_test_teardown(test_corrupt_log_is_read_once, heal),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return tests_run(set_up, tear_down);
 }

@@ -1,16 +1,11 @@
 /* A stored image with the changes of a log, against a plain array of pages. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/disks/page_view.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGES = 8, BYTES = REPLICATE_PAGE_BYTES };
 
@@ -93,10 +88,9 @@ static void assert_equals_model(struct page_view *view)
     page_view_drop_changes(view);
 }
 
-static void test_page_view_every_order_of_three_changes_equals_the_model(void **state)
+TEST(test_page_view_every_order_of_three_changes_equals_the_model)
 {
     enum { KINDS = 3, CHOICES = KINDS * 3 };
-    (void)state;
     for (unsigned order = 0; order < CHOICES * CHOICES * CHOICES; order++) {
         struct page_view view = begin();
         for (unsigned step = 1, rest = order; step <= 3; step++, rest /= CHOICES) {
@@ -109,9 +103,8 @@ static void test_page_view_every_order_of_three_changes_equals_the_model(void **
     }
 }
 
-static void test_page_view_damaged_page_matters_only_if_a_part_of_it_stays(void **state)
+TEST(test_page_view_damaged_page_matters_only_if_a_part_of_it_stays)
 {
-    (void)state;
     struct page_view view = begin();
     damaged = 2;
     change(&view, 2, 1, 10);
@@ -124,10 +117,9 @@ static void test_page_view_damaged_page_matters_only_if_a_part_of_it_stays(void 
     page_view_drop_changes(&view);
 }
 
-static void test_page_view_item_beyond_the_world_is_invalid(void **state)
+TEST(test_page_view_item_beyond_the_world_is_invalid)
 {
     static const uint8_t item[DELTA_ITEM_BYTES] = {PAGES, [5] = DELTA_KIND_ZERO << 6};
-    (void)state;
     struct page_view view = begin();
     assert_int_equal(page_view_change(&view, item, sizeof item), STATUS_INVALID);
     page_view_drop_changes(&view);
@@ -135,10 +127,5 @@ static void test_page_view_item_beyond_the_world_is_invalid(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_page_view_every_order_of_three_changes_equals_the_model),
-        cmocka_unit_test(test_page_view_damaged_page_matters_only_if_a_part_of_it_stays),
-        cmocka_unit_test(test_page_view_item_beyond_the_world_is_invalid),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* Which moment a user means, and what a node's answer tells of them
  * (cluster-sim/command/history/past.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/history/past.h"
+#include "tests/unit/support/test.h"
 
 /* In the zone below, an hour ahead of UTC: 2026-01-31 12:00:00. */
 static const time_t noon = 1769857200;
@@ -46,9 +41,8 @@ static enum status refusal(const char *text)
     return past_find(&past, text, noon, &found);
 }
 
-static void test_past_answer_is_read_also_with_what_a_later_release_adds(void **state)
+TEST(test_past_answer_is_read_also_with_what_a_later_release_adds, set_up)
 {
-    (void)state;
     assert_int_equal(past.count, 4);
     assert_string_equal(past.points[0].name, "takes");
     assert_int_equal(past.points[0].bytes, 4096);
@@ -58,9 +52,8 @@ static void test_past_answer_is_read_also_with_what_a_later_release_adds(void **
     assert_int_equal(past.points[3].kind, MOMENT_SCHEDULED);
 }
 
-static void test_past_answer_that_lies_is_refused(void **state)
+TEST(test_past_answer_that_lies_is_refused, set_up)
 {
-    (void)state;
     static char many[16384] = HEAD(61);
     static const char *const answers[] = {
         "",
@@ -81,9 +74,8 @@ static void test_past_answer_that_lies_is_refused(void **state)
     }
 }
 
-static void test_past_number_name_and_last_are_found(void **state)
+TEST(test_past_number_name_and_last_are_found, set_up)
 {
-    (void)state;
     assert_int_equal(meant("9"), 9);
     assert_int_equal(meant("takes"), 3);
     assert_int_equal(meant("last"), 12);
@@ -91,9 +83,8 @@ static void test_past_number_name_and_last_are_found(void **state)
     assert_int_equal(refusal("other"), STATUS_NOT_FOUND);
 }
 
-static void test_past_age_means_the_newest_that_is_at_least_as_old(void **state)
+TEST(test_past_age_means_the_newest_that_is_at_least_as_old, set_up)
 {
-    (void)state;
     assert_int_equal(meant("5m"), 12);
     assert_int_equal(meant("301s"), 9);
     assert_int_equal(meant("1h"), 4);
@@ -102,9 +93,8 @@ static void test_past_age_means_the_newest_that_is_at_least_as_old(void **state)
     assert_int_equal(refusal("100000000d"), STATUS_EMPTY);
 }
 
-static void test_past_time_reaches_to_the_end_of_what_it_names(void **state)
+TEST(test_past_time_reaches_to_the_end_of_what_it_names, set_up)
 {
-    (void)state;
     assert_int_equal(meant("2026-01-31 11:40:31"), 9);
     assert_int_equal(meant("2026-01-31 11:40:30"), 4);
     assert_int_equal(meant("2026-01-31 11:40"), 9);
@@ -113,9 +103,8 @@ static void test_past_time_reaches_to_the_end_of_what_it_names(void **state)
     assert_int_equal(meant("12:01"), 3); /* of the day before */
 }
 
-static void test_past_other_texts_name_nothing(void **state)
+TEST(test_past_other_texts_name_nothing, set_up)
 {
-    (void)state;
     static const char *const texts[] = {"", "-1", "10x", "25:00", "a b", "2026-13-01", "1.5h"};
     for (size_t at = 0; at < sizeof texts / sizeof texts[0]; at++) {
         assert_int_equal(refusal(texts[at]), STATUS_INVALID);
@@ -127,14 +116,5 @@ static void test_past_other_texts_name_nothing(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_past_answer_is_read_also_with_what_a_later_release_adds,
-                               set_up),
-        cmocka_unit_test_setup(test_past_answer_that_lies_is_refused, set_up),
-        cmocka_unit_test_setup(test_past_number_name_and_last_are_found, set_up),
-        cmocka_unit_test_setup(test_past_age_means_the_newest_that_is_at_least_as_old, set_up),
-        cmocka_unit_test_setup(test_past_time_reaches_to_the_end_of_what_it_names, set_up),
-        cmocka_unit_test_setup(test_past_other_texts_name_nothing, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

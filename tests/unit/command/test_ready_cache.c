@@ -1,22 +1,17 @@
 /* Worlds that are born once: what the cache gives back, what it refuses, how many it keeps. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/rootfs/boot/limits.h"
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 #include "tests/unit/command/file_limit.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGES = 3, KEYS = FIRST_BOOT_WORLDS_KEPT + 1 };
 
@@ -74,9 +69,8 @@ static bool has(uint64_t key)
     return is_there;
 }
 
-static void test_ready_cache_damaged_world_is_missing(void **state)
+TEST(test_ready_cache_damaged_world_is_missing, set_up, tear_down)
 {
-    (void)state;
     const off_t places[] = {0,
                             offsetof(struct ready_head, key),
                             offsetof(struct ready_head, digest),
@@ -94,9 +88,8 @@ static void test_ready_cache_damaged_world_is_missing(void **state)
     }
 }
 
-static void test_ready_cache_keeps_those_that_were_used_last(void **state)
+TEST(test_ready_cache_keeps_those_that_were_used_last, set_up, tear_down)
 {
-    (void)state;
     for (uint64_t key = 1; key < KEYS; key++) {
         store(key);
     }
@@ -107,9 +100,8 @@ static void test_ready_cache_keeps_those_that_were_used_last(void **state)
     }
 }
 
-static void test_ready_cache_that_others_may_write_to_is_not_used(void **state)
+TEST(test_ready_cache_that_others_may_write_to_is_not_used, set_up, tear_down)
 {
-    (void)state;
     store(1);
     assert_int_equal(chmod("eidolon/worlds", 0770), 0);
     assert_false(ready_cache_open(&cache, 1));
@@ -124,9 +116,8 @@ static void store_one_more(void)
     }
 }
 
-static void test_ready_cache_store_that_fails_or_is_killed_evicts_nothing(void **state)
+TEST(test_ready_cache_store_that_fails_or_is_killed_evicts_nothing, set_up, tear_down)
 {
-    (void)state;
     for (uint64_t key = 1; key < KEYS; key++) {
         store(key);
     }
@@ -143,14 +134,5 @@ static void test_ready_cache_store_that_fails_or_is_killed_evicts_nothing(void *
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(
-            test_ready_cache_store_that_fails_or_is_killed_evicts_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_ready_cache_damaged_world_is_missing, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_ready_cache_keeps_those_that_were_used_last, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_ready_cache_that_others_may_write_to_is_not_used,
-                                        set_up, tear_down)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,10 +1,4 @@
 /* Incremental backups (cluster-sim/command/backup/repository/) of a generated world, in files. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,6 +22,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "include/hash64.h"
 #include "replicate/world/page_check.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGE = REPOSITORY_PAGE_BYTES, PAGES_MAX = 16384, BACKUPS_MAX = 32, SMALL_PACK = 80 };
 
@@ -374,9 +369,8 @@ static void begin(void)
 
 /* --- Tests --- */
 
-static void test_repository_scattered_percent_costs_three_percent_each_night(void **state)
+TEST(test_repository_scattered_percent_costs_three_percent_each_night)
 {
-    (void)state;
     begin();
     lab.pack_blobs = PACK_BLOBS_MAX;
     change(0, PAGES_MAX, 1);
@@ -395,9 +389,8 @@ static void test_repository_scattered_percent_costs_three_percent_each_night(voi
     assert_string_equal(verify(), "i");
 }
 
-static void test_repository_unchanged_world_reads_no_leaf_and_adds_no_pack(void **state)
+TEST(test_repository_unchanged_world_reads_no_leaf_and_adds_no_pack)
 {
-    (void)state;
     begin();
     assert_true(back_up() && back_up());
     assert_int_equal(lab.last.blocks, 3);
@@ -406,9 +399,8 @@ static void test_repository_unchanged_world_reads_no_leaf_and_adds_no_pack(void 
     assert_string_equal(verify(), "ii");
 }
 
-static void test_repository_random_changes_rewinds_and_prunes_restore_exactly(void **state)
+TEST(test_repository_random_changes_rewinds_and_prunes_restore_exactly)
 {
-    (void)state;
     begin();
     change(4000, 4200, 1);
     for (uint32_t round = 0; round < BACKUPS_MAX - 1; round++) {
@@ -443,9 +435,8 @@ static bool disarm(bool has_succeeded)
     return !has_succeeded;
 }
 
-static void test_repository_fault_at_each_write_of_first_backup_resumes(void **state)
+TEST(test_repository_fault_at_each_write_of_first_backup_resumes)
 {
-    (void)state;
     for (unsigned fault = 0, is_hit = true; is_hit; fault++) {
         begin();
         arm(fault);
@@ -457,9 +448,8 @@ static void test_repository_fault_at_each_write_of_first_backup_resumes(void **s
     }
 }
 
-static void test_repository_fault_at_each_write_of_backup_harms_no_earlier_one(void **state)
+TEST(test_repository_fault_at_each_write_of_backup_harms_no_earlier_one)
 {
-    (void)state;
     for (unsigned fault = 0, is_hit = true; is_hit; fault++) {
         begin();
         assert_true(back_up());
@@ -476,9 +466,8 @@ static void test_repository_fault_at_each_write_of_backup_harms_no_earlier_one(v
     }
 }
 
-static void test_repository_fault_at_each_write_of_prune_harms_no_backup(void **state)
+TEST(test_repository_fault_at_each_write_of_prune_harms_no_backup)
 {
-    (void)state;
     for (unsigned fault = 0, is_hit = true; is_hit; fault++) {
         begin();
         assert_true(back_up());
@@ -494,10 +483,9 @@ static void test_repository_fault_at_each_write_of_prune_harms_no_backup(void **
     }
 }
 
-static void test_repository_flipped_byte_is_found_and_a_good_copy_clears_it(void **state)
+TEST(test_repository_flipped_byte_is_found_and_a_good_copy_clears_it)
 {
     char path[PATH_MAX];
-    (void)state;
     begin();
     assert_true(back_up());
     const off_t bytes = find_pack(0, path);
@@ -512,11 +500,10 @@ static void test_repository_flipped_byte_is_found_and_a_good_copy_clears_it(void
     assert_int_equal(count_files("damaged/*"), 0);
 }
 
-static void test_repository_backup_does_without_a_missing_or_damaged_pack(void **state)
+TEST(test_repository_backup_does_without_a_missing_or_damaged_pack)
 {
     enum { MISSING, TRUNCATED, VERIFIED, COMPARED, KINDS };
     char path[PATH_MAX];
-    (void)state;
     for (unsigned turn = 0; turn < 3 * KINDS; turn++) {
         const unsigned kind = turn % KINDS;
         begin();
@@ -536,10 +523,9 @@ static void test_repository_backup_does_without_a_missing_or_damaged_pack(void *
     }
 }
 
-static void test_repository_policy_keeps_the_old_backup_if_the_new_is_damaged(void **state)
+TEST(test_repository_policy_keeps_the_old_backup_if_the_new_is_damaged)
 {
     char path[PATH_MAX];
-    (void)state;
     begin();
     assert_true(back_up());
     change(3968, 4224, 8);
@@ -550,9 +536,8 @@ static void test_repository_policy_keeps_the_old_backup_if_the_new_is_damaged(vo
     assert_string_equal(verify(), "id");
 }
 
-static void test_repository_page_that_was_lost_is_read_again(void **state)
+TEST(test_repository_page_that_was_lost_is_read_again)
 {
-    (void)state;
     begin();
     lab.lost_page = 4000;
     assert_true(back_up());
@@ -563,9 +548,8 @@ static void test_repository_page_that_was_lost_is_read_again(void **state)
     assert_string_equal(verify(), "ii");
 }
 
-static void test_repository_another_node_continues_after_the_last_pack(void **state)
+TEST(test_repository_another_node_continues_after_the_last_pack)
 {
-    (void)state;
     begin();
     lab.failing_page = 4200;
     assert_true(back_up());
@@ -573,11 +557,10 @@ static void test_repository_another_node_continues_after_the_last_pack(void **st
     assert_int_equal(count_stored_pages(), 32);
 }
 
-static void test_repository_equal_sums_fool_neither_read_all_nor_another_cluster(void **state)
+TEST(test_repository_equal_sums_fool_neither_read_all_nor_another_cluster)
 {
     static const uint32_t twins[] = {0x80017ea2u, 0x80038154u};
     struct catalog_entry *newest;
-    (void)state;
     begin();
     set_page(0, twins[0]);
     const struct page_sums sums = lab.sums[0];
@@ -597,10 +580,9 @@ static void test_repository_equal_sums_fool_neither_read_all_nor_another_cluster
     assert_int_equal(catalog_find(&repository, NULL, &newest), OUTCOME_USAGE);
 }
 
-static void test_repository_only_prune_excludes_other_commands(void **state)
+TEST(test_repository_only_prune_excludes_other_commands)
 {
     char path[PATH_MAX];
-    (void)state;
     begin();
     assert_true(back_up());
     const int other = open(repository_path(&repository, "lock", path), O_RDONLY | O_CLOEXEC);
@@ -613,10 +595,9 @@ static void test_repository_only_prune_excludes_other_commands(void **state)
     close(other);
 }
 
-static void test_repository_links_are_not_followed(void **state)
+TEST(test_repository_links_are_not_followed)
 {
     char path[PATH_MAX], pack[PATH_MAX];
-    (void)state;
     begin();
     assert_true(back_up());
     find_pack(0, pack);
@@ -627,11 +608,10 @@ static void test_repository_links_are_not_followed(void **state)
     assert_false(reopen(REPOSITORY_PRUNE));
 }
 
-static void test_repository_two_in_one_directory_are_read_continued_and_pruned(void **state)
+TEST(test_repository_two_in_one_directory_are_read_continued_and_pruned)
 {
     char pattern[PATH_MAX], aside[PATH_MAX];
     glob_t key;
-    (void)state;
     for (unsigned is_first = 0; is_first < 2; is_first++) {
         begin();
         assert_true(back_up());
@@ -681,10 +661,9 @@ static void assert_kept_epochs(unsigned last, unsigned daily, const char *expect
     assert_string_equal(kept, expected);
 }
 
-static void test_repository_wrong_dates_displace_no_newer_backup(void **state)
+TEST(test_repository_wrong_dates_displace_no_newer_backup)
 {
     static const uint64_t days[] = {100, 101, 467, 103, 104, 1};
-    (void)state;
     begin();
     for (unsigned at = 0; at < sizeof days / sizeof days[0]; at++) {
         add_root('c', 2, days[at], at + 1);
@@ -694,9 +673,8 @@ static void test_repository_wrong_dates_displace_no_newer_backup(void **state)
     assert_kept_epochs(0, 3, "23456");
 }
 
-static void test_repository_roots_without_an_instance_belong_to_the_original(void **state)
+TEST(test_repository_roots_without_an_instance_belong_to_the_original)
 {
-    (void)state;
     begin();
     add_root('c', 0, 1, 1);
     add_root('d', 0, 2, 2);
@@ -719,12 +697,11 @@ static void assert_keeps(struct catalog_entry entries[DATES], const unsigned rul
     }
 }
 
-static void test_repository_retention_keeps_the_newest_of_each_period(void **state)
+TEST(test_repository_retention_keeps_the_newest_of_each_period)
 {
     /* From Friday, 2027-01-01, which is in the last week of 2026. */
     static const int hours[DATES] = {-40 * 24, -5 * 24, -1, 1, 71, 72, 73};
     struct catalog_entry entries[DATES];
-    (void)state;
     assert_int_equal(setenv("TZ", "UTC", 1), 0);
     for (unsigned at = 0; at < DATES; at++) {
         entries[at] = (struct catalog_entry){
@@ -745,25 +722,5 @@ static void test_repository_retention_keeps_the_newest_of_each_period(void **sta
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_repository_scattered_percent_costs_three_percent_each_night),
-        cmocka_unit_test(test_repository_unchanged_world_reads_no_leaf_and_adds_no_pack),
-        cmocka_unit_test(test_repository_random_changes_rewinds_and_prunes_restore_exactly),
-        cmocka_unit_test(test_repository_fault_at_each_write_of_first_backup_resumes),
-        cmocka_unit_test(test_repository_fault_at_each_write_of_backup_harms_no_earlier_one),
-        cmocka_unit_test(test_repository_fault_at_each_write_of_prune_harms_no_backup),
-        cmocka_unit_test(test_repository_flipped_byte_is_found_and_a_good_copy_clears_it),
-        cmocka_unit_test(test_repository_backup_does_without_a_missing_or_damaged_pack),
-        cmocka_unit_test(test_repository_policy_keeps_the_old_backup_if_the_new_is_damaged),
-        cmocka_unit_test(test_repository_page_that_was_lost_is_read_again),
-        cmocka_unit_test(test_repository_another_node_continues_after_the_last_pack),
-        cmocka_unit_test(test_repository_equal_sums_fool_neither_read_all_nor_another_cluster),
-        cmocka_unit_test(test_repository_only_prune_excludes_other_commands),
-        cmocka_unit_test(test_repository_links_are_not_followed),
-        cmocka_unit_test(test_repository_two_in_one_directory_are_read_continued_and_pruned),
-        cmocka_unit_test(test_repository_wrong_dates_displace_no_newer_backup),
-        cmocka_unit_test(test_repository_roots_without_an_instance_belong_to_the_original),
-        cmocka_unit_test(test_repository_retention_keeps_the_newest_of_each_period),
-    };
-    return cmocka_run_group_tests(tests, NULL, clean_up);
+    return tests_run(NULL, clean_up);
 }

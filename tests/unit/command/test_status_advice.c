@@ -1,16 +1,13 @@
 /* Each state that nodes and clusters can be in, with what `eidolon status` advises
  * (cluster-sim/command/nodes/status/judge.h, status_advice.h). No advice may cost data. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/nodes/status/judge.h"
 #include "cluster-sim/command/status/status_advice.h"
 #include "include/release.h"
+#include "tests/unit/support/test.h"
 
 /* What a node can tell of itself, or what is known of one that tells nothing. */
 struct node_case {
@@ -168,7 +165,7 @@ static void assert_unsaid(const char *text, const char *words)
 
 /* --- One node of three, all others well --- */
 
-static void test_status_advice_names_what_each_node_needs(void **state)
+TEST(test_status_advice_names_what_each_node_needs)
 {
     static const struct {
         const char *condition, *words;
@@ -187,16 +184,14 @@ static void test_status_advice_names_what_each_node_needs(void **state)
         {"foreign", "put its own disk back, as plant/node3/disk.img", CLUSTER_DEGRADED},
         {"cut short", "put its own disk back, as plant/node3/disk.img", CLUSTER_DEGRADED},
     };
-    (void)state;
     for (unsigned at = 0; at < sizeof expected / sizeof expected[0]; at++) {
         assert_said(advice_for(3, false, expected[at].condition), expected[at].words);
         assert_int_equal(bench.status.state, expected[at].state);
     }
 }
 
-static void test_status_advice_names_the_processor_that_a_linux_world_needs(void **state)
+TEST(test_status_advice_names_the_processor_that_a_linux_world_needs)
 {
-    (void)state;
     set_up(3, false);
     for (unsigned node = 1; node <= 3; node++) {
         set(node, &well);
@@ -211,32 +206,28 @@ static void test_status_advice_names_the_processor_that_a_linux_world_needs(void
     assert_int_equal(bench.status.state, CLUSTER_DEGRADED);
 }
 
-static void test_status_advice_reading_node_has_no_slow_disk(void **state)
+TEST(test_status_advice_reading_node_has_no_slow_disk)
 {
-    (void)state;
     assert_string_equal(advice_for(3, false, "filling"), "");
     assert_int_equal(bench.status.state, CLUSTER_OK);
 }
 
-static void test_status_advice_paths_are_those_of_the_host(void **state)
+TEST(test_status_advice_paths_are_those_of_the_host)
 {
-    (void)state;
     assert_said(advice_for(3, true, "dead disk"),
                 "/var/lib/eidolon/abcd0000-node3/node3/disk.img of c");
     assert_unsaid(bench.text, "plant/node3");
 }
 
-static void test_status_advice_host_that_was_never_seen_is_to_be_deployed(void **state)
+TEST(test_status_advice_host_that_was_never_seen_is_to_be_deployed)
 {
-    (void)state;
     assert_said(advice_for(3, true, "never seen"), "eidolon deploy plant c");
     assert_said(advice_for(3, true, "no host"), "systemctl status");
     assert_unsaid(bench.text, "deploy");
 }
 
-static void test_status_advice_disk_from_before_recover_is_saved_before_deploy(void **state)
+TEST(test_status_advice_disk_from_before_recover_is_saved_before_deploy)
 {
-    (void)state;
     assert_unsaid(advice_for(3, true, "never seen"), "recover");
     assert_said(advice_for(3, true, "recovered without"),
                 "first save it, as root there: eidolon backup /var/lib/eidolon/abcd0000-node3 ");
@@ -244,16 +235,14 @@ static void test_status_advice_disk_from_before_recover_is_saved_before_deploy(v
 
 /* --- A cluster --- */
 
-static void test_status_advice_directory_without_any_host_may_be_outdated(void **state)
+TEST(test_status_advice_directory_without_any_host_may_be_outdated)
 {
-    (void)state;
     assert_unsaid(advice_for(3, true, "no host"), "all replaced");
     assert_said(advice_for(1, true, "no host"), "name a current one: eidolon deploy plant HOST");
 }
 
-static void test_status_advice_before_the_first_deploy_is_to_deploy(void **state)
+TEST(test_status_advice_before_the_first_deploy_is_to_deploy)
 {
-    (void)state;
     set_up(3, true);
     for (unsigned node = 1; node <= 3; node++) {
         set(node, &conditions[CONDITIONS - 1]);
@@ -263,9 +252,8 @@ static void test_status_advice_before_the_first_deploy_is_to_deploy(void **state
     assert_int_equal(bench.status.state, CLUSTER_STOPPED);
 }
 
-static void test_status_advice_without_quorum_no_disk_is_slow(void **state)
+TEST(test_status_advice_without_quorum_no_disk_is_slow)
 {
-    (void)state;
     set_up(3, false);
     set(1, &(struct node_case){.health = "slow"});
     set(2, &conditions[1]);
@@ -287,9 +275,8 @@ static const char *advice_for_two(const char *name)
     return advise();
 }
 
-static void test_status_advice_without_most_disks_names_recover_and_promises_nothing(void **state)
+TEST(test_status_advice_without_most_disks_names_recover_and_promises_nothing)
 {
-    (void)state;
     static const char *const lost[] = {"joining", "damaged", "no host"};
     for (unsigned at = 0; at < sizeof lost / sizeof lost[0]; at++) {
         assert_said(advice_for_two(lost[at]), "eidolon recover plant");
@@ -299,9 +286,8 @@ static void test_status_advice_without_most_disks_names_recover_and_promises_not
     assert_unsaid(advice_for_two("full host"), "recover");
 }
 
-static void test_status_advice_only_node_with_a_newer_disk_keeps_it(void **state)
+TEST(test_status_advice_only_node_with_a_newer_disk_keeps_it)
 {
-    (void)state;
     static const char *const names[] = {"newer disk", "newer world"};
     for (unsigned at = 0; at < 2; at++) {
         assert_said(advice_for(1, false, names[at]), "its disk is whole");
@@ -311,9 +297,8 @@ static void test_status_advice_only_node_with_a_newer_disk_keeps_it(void **state
     }
 }
 
-static void test_status_advice_only_node_without_its_disk_gets_it_back(void **state)
+TEST(test_status_advice_only_node_without_its_disk_gets_it_back)
 {
-    (void)state;
     static const char *const names[] = {"blank", "damaged", "foreign", "cut short"};
     for (unsigned at = 0; at < sizeof names / sizeof names[0]; at++) {
         assert_said(advice_for(1, false, names[at]), "plant/node1/disk.img");
@@ -321,9 +306,8 @@ static void test_status_advice_only_node_without_its_disk_gets_it_back(void **st
     }
 }
 
-static void test_status_advice_world_reset_says_what_it_removes_and_how_to_keep_it(void **state)
+TEST(test_status_advice_world_reset_says_what_it_removes_and_how_to_keep_it)
 {
-    (void)state;
     set_up(1, false);
     set(1, &well);
     elect();
@@ -374,9 +358,8 @@ static void check_state(const unsigned *chosen, unsigned nodes, bool on_hosts)
     }
 }
 
-static void test_status_advice_no_state_of_three_nodes_costs_data(void **state)
+TEST(test_status_advice_no_state_of_three_nodes_costs_data)
 {
-    (void)state;
     unsigned chosen[4] = {0};
     for (unsigned count = 0; count < 2 * CONDITIONS * CONDITIONS * CONDITIONS; count++) {
         unsigned rest = count / 2, kinds = count % 2 != 0 ? CONDITIONS : ON_ONE_MACHINE;
@@ -391,9 +374,8 @@ static void test_status_advice_no_state_of_three_nodes_costs_data(void **state)
     }
 }
 
-static void test_status_advice_no_state_of_one_node_costs_data(void **state)
+TEST(test_status_advice_no_state_of_one_node_costs_data)
 {
-    (void)state;
     for (unsigned at = 0; at < CONDITIONS; at++) {
         const unsigned chosen[4] = {0, at, 0, 0};
         check_state(chosen, 1, at >= ON_ONE_MACHINE);
@@ -438,26 +420,23 @@ static void assert_degraded(const char *advice)
     assert_int_equal(bench.status.state, CLUSTER_DEGRADED);
 }
 
-static void test_status_advice_spare_is_well_only_when_ready(void **state)
+TEST(test_status_advice_spare_is_well_only_when_ready)
 {
-    (void)state;
     set_up_spare(4, &well, true);
     assert_string_equal(advise(), "");
     set_up_spare(4, &well, false);
     assert_degraded("node 4: not a spare yet: it catches up with the others\n");
 }
 
-static void test_status_advice_replaced_voter_is_a_spare(void **state)
+TEST(test_status_advice_replaced_voter_is_a_spare)
 {
-    (void)state;
     set_up_spare(3, &well, true);
     assert_string_equal(advise(), "");
     assert_int_equal(status_spares(&bench.cluster, &bench.status), node_set_of(3));
 }
 
-static void test_status_advice_unfinished_change_names_its_command(void **state)
+TEST(test_status_advice_unfinished_change_names_its_command)
 {
-    (void)state;
     set_up_spare(4, &well, true);
     bench.status.nodes[1].roster.is_settled = false;
     assert_degraded("`node add`");
@@ -471,9 +450,8 @@ static void test_status_advice_unfinished_change_names_its_command(void **state)
     assert_null(strstr(bench.text, "lose-disk"));
 }
 
-static void test_status_advice_suspended_node_is_saved_before_it_joins(void **state)
+TEST(test_status_advice_suspended_node_is_saved_before_it_joins)
 {
-    (void)state;
     set_up(3, true);
     set(1, &well);
     set(2, &well);
@@ -486,10 +464,9 @@ static void test_status_advice_suspended_node_is_saved_before_it_joins(void **st
     assert_null(strstr(bench.text, "node 1:")); /* anybody can make the nodes hear that */
 }
 
-static void test_status_advice_spare_does_not_make_a_disk_dispensable(void **state)
+TEST(test_status_advice_spare_does_not_make_a_disk_dispensable)
 {
     const struct node_case slow = {.health = "slow"};
-    (void)state;
     set_up_spare(4, &slow, true);
     assert_degraded("lose-disk plant 3");
     set_up_spare(4, &slow, true);
@@ -497,9 +474,8 @@ static void test_status_advice_spare_does_not_make_a_disk_dispensable(void **sta
     assert_null(strstr(advise(), "lose-disk"));
 }
 
-static void test_status_node_of_a_silent_host_is_up_only_once_it_votes(void **state)
+TEST(test_status_node_of_a_silent_host_is_up_only_once_it_votes)
 {
-    (void)state;
     for (unsigned votes = 0; votes <= 1; votes++) {
         set_up(3, true);
         set(1, &well);
@@ -515,29 +491,6 @@ static void test_status_node_of_a_silent_host_is_up_only_once_it_votes(void **st
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_status_advice_names_what_each_node_needs),
-        cmocka_unit_test(test_status_advice_names_the_processor_that_a_linux_world_needs),
-        cmocka_unit_test(test_status_advice_reading_node_has_no_slow_disk),
-        cmocka_unit_test(test_status_advice_paths_are_those_of_the_host),
-        cmocka_unit_test(test_status_advice_host_that_was_never_seen_is_to_be_deployed),
-        cmocka_unit_test(test_status_advice_disk_from_before_recover_is_saved_before_deploy),
-        cmocka_unit_test(test_status_advice_directory_without_any_host_may_be_outdated),
-        cmocka_unit_test(test_status_advice_before_the_first_deploy_is_to_deploy),
-        cmocka_unit_test(test_status_advice_without_quorum_no_disk_is_slow),
-        cmocka_unit_test(test_status_advice_without_most_disks_names_recover_and_promises_nothing),
-        cmocka_unit_test(test_status_advice_only_node_with_a_newer_disk_keeps_it),
-        cmocka_unit_test(test_status_advice_only_node_without_its_disk_gets_it_back),
-        cmocka_unit_test(test_status_advice_world_reset_says_what_it_removes_and_how_to_keep_it),
-        cmocka_unit_test(test_status_advice_no_state_of_three_nodes_costs_data),
-        cmocka_unit_test(test_status_advice_no_state_of_one_node_costs_data),
-        cmocka_unit_test(test_status_advice_spare_is_well_only_when_ready),
-        cmocka_unit_test(test_status_advice_replaced_voter_is_a_spare),
-        cmocka_unit_test(test_status_advice_unfinished_change_names_its_command),
-        cmocka_unit_test(test_status_advice_suspended_node_is_saved_before_it_joins),
-        cmocka_unit_test(test_status_advice_spare_does_not_make_a_disk_dispensable),
-        cmocka_unit_test(test_status_node_of_a_silent_host_is_up_only_once_it_votes),
-    };
     command_name_set("eidolon");
-    return cmocka_run_group_tests(tests, NULL, tear_down);
+    return tests_run(NULL, tear_down);
 }

@@ -1,14 +1,9 @@
 /* What the command says of nodes that are behind, or have just started. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/nodes/status/judge.h"
+#include "tests/unit/support/test.h"
 
 static const struct cluster cluster = {.members = 0xe};
 static struct cluster_status status;
@@ -43,9 +38,8 @@ static void assert_says(unsigned number, const char *text)
     }
 }
 
-static void test_status_node_that_is_a_little_behind_is_well(void **state)
+TEST(test_status_node_that_is_a_little_behind_is_well, set_up)
 {
-    (void)state;
     status.nodes[1].peers[3].behind_ms = 2999;
     status_judge(&cluster, &status);
     assert_int_equal(status.state, CLUSTER_OK);
@@ -53,33 +47,29 @@ static void test_status_node_that_is_a_little_behind_is_well(void **state)
     assert_int_equal(status.nodes[3].behind_ms, 2999);
 }
 
-static void test_status_node_that_hears_too_little_has_a_bad_link(void **state)
+TEST(test_status_node_that_hears_too_little_has_a_bad_link, set_up)
 {
-    (void)state;
     status.nodes[1].peers[3].behind_ms = 12000;
     assert_says(3, "12 s behind");
     assert_says(3, "its link");
 }
 
-static void test_status_node_that_writes_too_slowly_has_a_bad_disk(void **state)
+TEST(test_status_node_that_writes_too_slowly_has_a_bad_disk, set_up)
 {
-    (void)state;
     status.nodes[1].peers[3].behind_ms = 12000;
     status.nodes[3].disk_behind_ms = 11900;
     assert_says(3, "its disk");
 }
 
-static void test_status_node_that_applies_too_slowly_is_behind_though_it_has_all(void **state)
+TEST(test_status_node_that_applies_too_slowly_is_behind_though_it_has_all, set_up)
 {
-    (void)state;
     status.nodes[2].own_behind_ms = 5000;
     assert_says(2, "5 s behind");
     assert_int_equal(status.nodes[2].behind_ms, 5000);
 }
 
-static void test_status_node_that_has_started_tells_its_progress(void **state)
+TEST(test_status_node_that_has_started_tells_its_progress, set_up)
 {
-    (void)state;
     (void)snprintf(status.nodes[2].start, sizeof status.nodes[2].start, "applying");
     status.nodes[2].start_done = 1200;
     status.nodes[2].start_all = 13000;
@@ -92,9 +82,8 @@ static void test_status_node_that_has_started_tells_its_progress(void **state)
 }
 
 /* Nodes of release 0.2.0. */
-static void test_status_nodes_that_do_not_tell_are_well_and_not_known(void **state)
+TEST(test_status_nodes_that_do_not_tell_are_well_and_not_known, set_up)
 {
-    (void)state;
     FOR_EACH_NODE (number, cluster.members) {
         status.nodes[number].tells_behind = status.nodes[1].peers[number].behind_known = false;
         status.nodes[number].start[0] = '\0';
@@ -104,9 +93,8 @@ static void test_status_nodes_that_do_not_tell_are_well_and_not_known(void **sta
     assert_false(status.nodes[2].behind_known);
 }
 
-static void test_status_stop_counts_only_when_the_leader_has_applied_its_log(void **state)
+TEST(test_status_stop_counts_only_when_the_leader_has_applied_its_log, set_up)
 {
-    (void)state;
     struct node_status *leader = &status.nodes[1];
     (void)snprintf(leader->world_state, sizeof leader->world_state, "stopped");
     leader->world_host = false;
@@ -120,16 +108,5 @@ static void test_status_stop_counts_only_when_the_leader_has_applied_its_log(voi
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_status_node_that_is_a_little_behind_is_well, set_up),
-        cmocka_unit_test_setup(test_status_node_that_hears_too_little_has_a_bad_link, set_up),
-        cmocka_unit_test_setup(test_status_node_that_writes_too_slowly_has_a_bad_disk, set_up),
-        cmocka_unit_test_setup(test_status_node_that_applies_too_slowly_is_behind_though_it_has_all,
-                               set_up),
-        cmocka_unit_test_setup(test_status_node_that_has_started_tells_its_progress, set_up),
-        cmocka_unit_test_setup(test_status_nodes_that_do_not_tell_are_well_and_not_known, set_up),
-        cmocka_unit_test_setup(test_status_stop_counts_only_when_the_leader_has_applied_its_log,
-                               set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

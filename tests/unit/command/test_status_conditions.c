@@ -1,15 +1,10 @@
 /* What `status` makes of conditions. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/status/status_conditions.h"
+#include "tests/unit/support/test.h"
 
 static const struct cluster cluster = {.shown = "d", .members = 0xe};
 static struct cluster_status status;
@@ -45,17 +40,15 @@ static void print_json(const struct cluster *of, const struct cluster_status *co
     json_print(status_conditions_json(of, collected));
 }
 
-static void test_conditions_healthy_cluster_has_none(void **state)
+TEST(test_conditions_healthy_cluster_has_none, begin)
 {
-    (void)state;
     assert_string_equal(printed(status_conditions_print), "");
     assert_string_equal(printed(print_json), "[]");
     assert_int_equal(status.state, CLUSTER_OK);
 }
 
-static void test_conditions_warning_leaves_the_cluster_ok(void **state)
+TEST(test_conditions_warning_leaves_the_cluster_ok, begin)
 {
-    (void)state;
     status.nodes[2].conditions[CONDITION_CRASH_LOOP] = (struct condition){.text = "\"a\""};
     assert_string_equal(printed(status_conditions_print),
                         "warnings:\n  \"a\"\n    see why: eidolon log d --service NAME\n");
@@ -65,9 +58,8 @@ static void test_conditions_warning_leaves_the_cluster_ok(void **state)
     assert_int_equal(status.state, CLUSTER_OK);
 }
 
-static void test_conditions_losses_degrade_and_share_their_advice(void **state)
+TEST(test_conditions_losses_degrade_and_share_their_advice, begin)
 {
-    (void)state;
     status.nodes[2].store.damaged = status.nodes[3].store.damaged = 4;
     status.nodes[1].past = (struct node_past){.lost_points = 1, .oldest_lost = 17};
     const char *text = printed(status_conditions_print);
@@ -82,9 +74,8 @@ static enum host_level level_of(uint64_t size_mib, uint64_t free_mib, uint64_t s
     return host_space_level(&(struct host_space){size_mib << 20, free_mib << 20, sparse_mib << 20});
 }
 
-static void test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed(void **state)
+TEST(test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed)
 {
-    (void)state;
     assert_int_equal(level_of(1000000, 200000, 900000), HOST_HAS_SPACE);
     assert_int_equal(level_of(1000000, 900, 500), HOST_HAS_SPACE);
     assert_int_equal(level_of(1000000, 20000, 900000), HOST_LOW);
@@ -100,21 +91,13 @@ static void print_extremes(const struct cluster *unused, const struct cluster_st
                          json_unsigned(UINT64_MAX, true)));
 }
 
-static void test_json_keeps_all_bytes_and_64_bits(void **state)
+TEST(test_json_keeps_all_bytes_and_64_bits)
 {
-    (void)state;
     assert_string_equal(printed(print_extremes),
                         "[\"\\\"-1\\u0009\\u001b\xff\xc4\x80\\\\\",18446744073709551615]");
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_json_keeps_all_bytes_and_64_bits),
-        cmocka_unit_test(test_conditions_host_is_full_only_if_little_is_free_and_more_is_needed),
-        cmocka_unit_test_setup(test_conditions_healthy_cluster_has_none, begin),
-        cmocka_unit_test_setup(test_conditions_warning_leaves_the_cluster_ok, begin),
-        cmocka_unit_test_setup(test_conditions_losses_degrade_and_share_their_advice, begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

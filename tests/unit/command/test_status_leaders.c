@@ -1,14 +1,9 @@
 /* What `status` makes of two nodes that each claim to lead a majority, and of none. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/nodes/status/judge.h"
 #include "cluster-sim/command/nodes/status/leaders.h"
+#include "tests/unit/support/test.h"
 
 enum { FIRST = 0x2, ALL = 0xe };
 
@@ -65,16 +60,15 @@ static void assert_old_copy(unsigned old, unsigned current)
     assert_string_equal(condition_of(current), "");
 }
 
-static void test_leaders_one_is_ok(void **state)
+TEST(test_leaders_one_is_ok, begin)
 {
-    (void)state;
     follow(1, 2, 5);
     status_judge(&cluster, &status);
     assert_int_equal(status.state, CLUSTER_OK);
     assert_int_equal(status.leader, 2);
 }
 
-static void test_leaders_old_host_or_disk_is_the_copy_in_any_term(void **state)
+TEST(test_leaders_old_host_or_disk_is_the_copy_in_any_term)
 {
     for (uint64_t term = 4; term <= 6; term++) {
         (void)begin(state);
@@ -86,9 +80,8 @@ static void test_leaders_old_host_or_disk_is_the_copy_in_any_term(void **state)
     }
 }
 
-static void test_leaders_old_majority_is_the_copy_after_a_shrink(void **state)
+TEST(test_leaders_old_majority_is_the_copy_after_a_shrink, begin)
 {
-    (void)state;
     lead_alone(4, 2, ALL);
     FOR_EACH_NODE (node, ALL) {
         status.nodes[node].roster.spares = ALL & ~FIRST;
@@ -96,18 +89,16 @@ static void test_leaders_old_majority_is_the_copy_after_a_shrink(void **state)
     assert_old_copy(2, 1);
 }
 
-static void test_leaders_silent_agent_does_not_depose_the_current_one(void **state)
+TEST(test_leaders_silent_agent_does_not_depose_the_current_one, begin)
 {
-    (void)state;
     lead_alone(6, 0, FIRST);
     status.nodes[3] = (struct node_status){.host_silent = true};
     status.nodes[2].peers[3] = (struct node_peer){.known = true, .link = true, .is_voter = true};
     assert_old_copy(1, 2);
 }
 
-static void test_leaders_deposed_one_is_no_copy_and_not_ok(void **state)
+TEST(test_leaders_deposed_one_is_no_copy_and_not_ok, begin)
 {
-    (void)state;
     follow(1, 1, 4);
     status_judge(&cluster, &status);
     assert_int_equal(status.state, CLUSTER_DEGRADED);
@@ -126,15 +117,14 @@ static int begin_election(void **state)
     return 0;
 }
 
-static void test_leaders_linked_majority_is_electing_until_one_leads(void **state)
+TEST(test_leaders_linked_majority_is_electing_until_one_leads, begin_election)
 {
-    (void)state;
     assert_true(status_is_electing(&cluster, &status));
     strcpy(status.nodes[2].role, "leader");
     assert_false(status_is_electing(&cluster, &status));
 }
 
-static void test_leaders_no_election_without_links_votes_or_answers(void **state)
+TEST(test_leaders_no_election_without_links_votes_or_answers, begin_election)
 {
     status.nodes[2].peers[3].link = status.nodes[3].peers[2].link = false;
     assert_false(status_is_electing(&cluster, &status));
@@ -146,9 +136,8 @@ static void test_leaders_no_election_without_links_votes_or_answers(void **state
     assert_false(status_is_electing(&cluster, &status));
 }
 
-static void test_leaders_no_election_while_one_behind_a_silent_agent_is_heard(void **state)
+TEST(test_leaders_no_election_while_one_behind_a_silent_agent_is_heard, begin_election)
 {
-    (void)state;
     status.nodes[1].host_silent = true;
     assert_false(status_is_electing(&cluster, &status));
     status.nodes[2].majority = status.nodes[3].majority = false;
@@ -157,18 +146,5 @@ static void test_leaders_no_election_while_one_behind_a_silent_agent_is_heard(vo
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_leaders_one_is_ok, begin),
-        cmocka_unit_test(test_leaders_old_host_or_disk_is_the_copy_in_any_term),
-        cmocka_unit_test_setup(test_leaders_old_majority_is_the_copy_after_a_shrink, begin),
-        cmocka_unit_test_setup(test_leaders_silent_agent_does_not_depose_the_current_one, begin),
-        cmocka_unit_test_setup(test_leaders_deposed_one_is_no_copy_and_not_ok, begin),
-        cmocka_unit_test_setup(test_leaders_linked_majority_is_electing_until_one_leads,
-                               begin_election),
-        cmocka_unit_test_setup(test_leaders_no_election_without_links_votes_or_answers,
-                               begin_election),
-        cmocka_unit_test_setup(test_leaders_no_election_while_one_behind_a_silent_agent_is_heard,
-                               begin_election),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,9 @@
 /* What `status` prints of sizes, misses and copies, from the lines that nodes send. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/status/status_storage.h"
+#include "tests/unit/support/test.h"
 
 static const struct cluster cluster = {.shown = "d", .members = 0xe, .memory_mib = 256};
 static struct cluster_status status;
@@ -34,17 +29,15 @@ static const char *printed(void)
     return text;
 }
 
-static void test_status_storage_nodes_that_report_no_store_add_nothing(void **state)
+TEST(test_status_storage_nodes_that_report_no_store_add_nothing)
 {
-    (void)state;
     begin();
     assert_string_equal(printed(), "");
 }
 
-static void test_status_storage_advises_memory_only_if_a_larger_world_waits(void **state)
+TEST(test_status_storage_advises_memory_only_if_a_larger_world_waits)
 {
     struct node_status *host = &status.nodes[1];
-    (void)state;
     begin();
     host->past = (struct node_past){.memory_used = 83ull << 29, .memory_bytes = 200ull << 30};
     status_take_answer(
@@ -58,10 +51,9 @@ static void test_status_storage_advises_memory_only_if_a_larger_world_waits(void
     assert_null(strstr(printed(), "resize"));
 }
 
-static void test_status_storage_missing_copy_has_an_end_only_while_it_is_made(void **state)
+TEST(test_status_storage_missing_copy_has_an_end_only_while_it_is_made)
 {
     struct node_status *node = &status.nodes[2];
-    (void)state;
     begin();
     node->state = NODE_DOWN;
     status.nodes[1].peers[2] = (struct node_peer){.silent_ms = 90000};
@@ -75,10 +67,5 @@ static void test_status_storage_missing_copy_has_an_end_only_while_it_is_made(vo
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_status_storage_nodes_that_report_no_store_add_nothing),
-        cmocka_unit_test(test_status_storage_advises_memory_only_if_a_larger_world_waits),
-        cmocka_unit_test(test_status_storage_missing_copy_has_an_end_only_while_it_is_made),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* The command reads the disk of a node that lost its power at any point of a rewind: it finds the
  * world as that node would (cluster-sim/command/disks/disk_knowledge.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/disks/disk_knowledge.h"
 #include "cluster-sim/command/state/disk.h"
 #include "tests/unit/support/node_cluster.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 5000 };
 
@@ -78,9 +73,8 @@ static struct finding read_world(struct nodes_node *node)
     return found;
 }
 
-static void test_disk_whose_log_alone_has_the_rewind_gives_the_world_behind_it(void **state)
+TEST(test_disk_whose_log_alone_has_the_rewind_gives_the_world_behind_it)
 {
-    (void)state;
     nodes = nodes_create(3, 3);
     for (unsigned number = 1; number <= nodes->count; number++) {
         nodes_power_on(&nodes->node[number]);
@@ -109,8 +103,5 @@ static void test_disk_whose_log_alone_has_the_rewind_gives_the_world_behind_it(v
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_disk_whose_log_alone_has_the_rewind_gives_the_world_behind_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

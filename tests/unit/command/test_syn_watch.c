@@ -1,13 +1,9 @@
 /* Which resets of the gateway reach the world (cluster-sim/command/network/syn_watch.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the command's code is in no library */
 #include "cluster-sim/command/network/syn_watch.c"
+
+#include "tests/unit/support/test.h"
 
 enum { FRAME_BYTES = 74, WORLD_PORT = 40000, RESET = TCP_FLAG_RST | TCP_FLAG_ACK };
 
@@ -39,9 +35,8 @@ static bool passes(uint8_t flags, uint16_t acknowledged, uint64_t now_s)
     return syn_watch_passes(frame, sizeof frame, now_s * 1000);
 }
 
-static void test_syn_watch_timeout_of_libslirp_is_dropped(void **state)
+TEST(test_syn_watch_timeout_of_libslirp_is_dropped)
 {
-    (void)state;
     for (unsigned version = 0; version < 2; version++) {
         six = version == 1;
         syn(100, 1000);
@@ -52,9 +47,8 @@ static void test_syn_watch_timeout_of_libslirp_is_dropped(void **state)
     }
 }
 
-static void test_syn_watch_refusal_passes(void **state)
+TEST(test_syn_watch_refusal_passes)
 {
-    (void)state;
     syn(200, 1000);
     assert_true(passes(RESET, 201, 1063));
     syn(300, 1000);
@@ -62,9 +56,8 @@ static void test_syn_watch_refusal_passes(void **state)
     assert_true(passes(RESET, 401, 2000));
 }
 
-static void test_syn_watch_reset_of_an_established_connection_passes(void **state)
+TEST(test_syn_watch_reset_of_an_established_connection_passes)
 {
-    (void)state;
     syn(500, 1000);
     assert_true(passes(TCP_FLAG_SYN | TCP_FLAG_ACK, 501, 1000));
     assert_true(passes(RESET, 501, 1075));
@@ -72,10 +65,5 @@ static void test_syn_watch_reset_of_an_established_connection_passes(void **stat
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_syn_watch_timeout_of_libslirp_is_dropped),
-        cmocka_unit_test(test_syn_watch_refusal_passes),
-        cmocka_unit_test(test_syn_watch_reset_of_an_established_connection_passes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* Which pages of a world count as marks (cluster-sim/command/rootfs/boot/system_marks.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/rootfs/boot/system_marks.h"
+#include "tests/unit/support/test.h"
 
 enum { MARK_OFFSET = 513 };
 
@@ -29,27 +24,21 @@ static bool fill(size_t offset, uint8_t page[DISK_BLOCK_BYTES])
     return is_mark;
 }
 
-static void test_system_marks_page_of_a_file_gets_its_content(void **state)
+TEST(test_system_marks_page_of_a_file_gets_its_content)
 {
     static const uint8_t content[DISK_BLOCK_BYTES] = "x";
     uint8_t page[DISK_BLOCK_BYTES];
-    (void)state;
     assert_true(fill(MARK_OFFSET, page));
     assert_memory_equal(page, content, sizeof page);
 }
 
-static void test_system_marks_buffer_that_holds_only_a_mark_stays(void **state)
+TEST(test_system_marks_buffer_that_holds_only_a_mark_stays)
 {
     uint8_t page[DISK_BLOCK_BYTES];
-    (void)state;
     assert_false(fill(0, page));
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_system_marks_page_of_a_file_gets_its_content),
-        cmocka_unit_test(test_system_marks_buffer_that_holds_only_a_mark_stays),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

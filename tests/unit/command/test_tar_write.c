@@ -1,15 +1,11 @@
 /* The command's temporary archives. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #include <archive_entry.h>
-#include <cmocka.h>
 #include <sys/stat.h>
 
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/client/tar_write.h"
+#include "tests/unit/support/test.h"
 
 enum outcome system_add(const struct cluster *cluster, const char *what, int tar)
 {
@@ -19,9 +15,8 @@ enum outcome system_add(const struct cluster *cluster, const char *what, int tar
     return OUTCOME_FAILED;
 }
 
-static void test_a_member_may_have_the_inode_of_the_archive(void **state)
+TEST(test_a_member_may_have_the_inode_of_the_archive)
 {
-    (void)state;
     struct tar_writer tar = tar_begin(tmpfile());
     struct stat own;
     assert_int_equal(fstat(fileno(tar.file), &own), 0);
@@ -36,8 +31,5 @@ static void test_a_member_may_have_the_inode_of_the_archive(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_member_may_have_the_inode_of_the_archive),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,17 +1,11 @@
 /* consensus/awake.h, and what it is for: a node that was held up takes nobody for silent. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "consensus/awake.h"
 #include "tests/unit/support/group_cluster.h"
+#include "tests/unit/support/test.h"
 
-static void test_awake_counts_what_passes_between_looks(void **state)
+TEST(test_awake_counts_what_passes_between_looks)
 {
-    (void)state;
     struct awake awake = {0};
     awake_begin(&awake, 1000, 50);
     assert_int_equal(awake_look(&awake, 1040), 1040);
@@ -19,9 +13,8 @@ static void test_awake_counts_what_passes_between_looks(void **state)
     assert_int_equal(awake.held_ups, 0);
 }
 
-static void test_awake_counts_a_pulse_of_a_hold_up(void **state)
+TEST(test_awake_counts_a_pulse_of_a_hold_up)
 {
-    (void)state;
     struct awake awake = {0};
     awake_begin(&awake, 1000, 50);
     assert_int_equal(awake_look(&awake, 1500), 1050);
@@ -30,9 +23,8 @@ static void test_awake_counts_a_pulse_of_a_hold_up(void **state)
     assert_int_equal(awake.held_up_ns, 450);
 }
 
-static void test_awake_never_goes_back(void **state)
+TEST(test_awake_never_goes_back)
 {
-    (void)state;
     struct awake awake = {0};
     awake_begin(&awake, 1000, 50);
     assert_int_equal(awake_look(&awake, 1020), 1020);
@@ -40,9 +32,8 @@ static void test_awake_never_goes_back(void **state)
     assert_int_equal(awake_look(&awake, 1030), 1030);
 }
 
-static void test_awake_tells_machine_time(void **state)
+TEST(test_awake_tells_machine_time)
 {
-    (void)state;
     struct awake awake = {0};
     awake_begin(&awake, 1000, 50);
     (void)awake_look(&awake, 1500);
@@ -62,9 +53,8 @@ static void hold(struct cluster *cluster, struct cluster_node *node, bool held)
 }
 
 /* The leader spoke all the while; what it said is told only when the node has looked at its clock. */
-static void test_group_follower_that_was_held_up_does_not_stand(void **state)
+TEST(test_group_follower_that_was_held_up_does_not_stand)
 {
-    (void)state;
     for (uint64_t seed = 200; seed < 210; seed++) {
         struct cluster *cluster = cluster_elected(3, seed);
         struct cluster_node *leader = cluster_leader(cluster);
@@ -85,9 +75,8 @@ static void test_group_follower_that_was_held_up_does_not_stand(void **state)
 }
 
 /* A leader that hears its followers again as soon as it runs still leads, if nobody took its place. */
-static void test_group_leader_that_was_held_up_for_less_than_a_timeout_leads_on(void **state)
+TEST(test_group_leader_that_was_held_up_for_less_than_a_timeout_leads_on)
 {
-    (void)state;
     for (uint64_t seed = 220; seed < 230; seed++) {
         struct cluster *cluster = cluster_elected(3, seed);
         struct cluster_node *leader = cluster_leader(cluster);
@@ -107,13 +96,5 @@ static void test_group_leader_that_was_held_up_for_less_than_a_timeout_leads_on(
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_awake_counts_what_passes_between_looks),
-        cmocka_unit_test(test_awake_counts_a_pulse_of_a_hold_up),
-        cmocka_unit_test(test_awake_never_goes_back),
-        cmocka_unit_test(test_awake_tells_machine_time),
-        cmocka_unit_test(test_group_follower_that_was_held_up_does_not_stand),
-        cmocka_unit_test(test_group_leader_that_was_held_up_for_less_than_a_timeout_leads_on),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

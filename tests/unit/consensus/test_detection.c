@@ -1,16 +1,11 @@
 /* How long a dead leader is waited for, in virtual time: real groups with the default timers. */
 /* Set: slow. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "consensus/limits.h"
 #include "consensus/timers.h"
 #include "tests/unit/support/group_cluster.h"
+#include "tests/unit/support/test.h"
 
 /* At worst a leader dies just after its beat. An election takes some messages and two flushes. */
 enum { ELECTION_MS_MAX = 25 };
@@ -55,9 +50,8 @@ static unsigned ms_without_leader(struct cluster *cluster)
     return ms;
 }
 
-static void test_detection_of_a_dead_leader_takes_one_timeout(void **state)
+TEST(test_detection_of_a_dead_leader_takes_one_timeout)
 {
-    (void)state;
     enum { DEATHS = 20 };
     unsigned split = 0;
     for (uint64_t seed = 300; seed < 300 + DEATHS; seed++) {
@@ -73,9 +67,8 @@ static void test_detection_of_a_dead_leader_takes_one_timeout(void **state)
 }
 
 /* Of a dead leader's silence nobody learns patience: neither who stood in vain, nor by its return. */
-static void test_detection_stays_as_quick_after_many_deaths(void **state)
+TEST(test_detection_stays_as_quick_after_many_deaths)
 {
-    (void)state;
     enum { DEATHS = 40 };
     unsigned late = 0;
     struct cluster *cluster = with_default_timers(500);
@@ -94,9 +87,8 @@ static void test_detection_stays_as_quick_after_many_deaths(void **state)
 }
 
 /* A follower to whom the leader was late waits longer. The other asks it until it agrees. */
-static void test_detection_waits_for_the_patient_node_only_as_long_as_that_does(void **state)
+TEST(test_detection_waits_for_the_patient_node_only_as_long_as_that_does)
 {
-    (void)state;
     enum { DEATHS = 20 };
     unsigned late = 0;
     for (uint64_t seed = 400; seed < 400 + DEATHS; seed++) {
@@ -117,9 +109,8 @@ static void test_detection_waits_for_the_patient_node_only_as_long_as_that_does(
     assert_true(late <= DEATHS / 5);
 }
 
-static void test_detection_ends_no_leadership_that_is_late_now_and_then(void **state)
+TEST(test_detection_ends_no_leadership_that_is_late_now_and_then)
 {
-    (void)state;
     for (uint64_t seed = 330; seed < 335; seed++) {
         struct cluster *cluster = with_default_timers(seed);
         struct cluster_node *leader = cluster_leader(cluster);
@@ -137,9 +128,8 @@ static void test_detection_ends_no_leadership_that_is_late_now_and_then(void **s
     }
 }
 
-static void test_detection_elects_at_once_when_pre_votes_cross(void **state)
+TEST(test_detection_elects_at_once_when_pre_votes_cross)
 {
-    (void)state;
     struct cluster *cluster = with_default_timers(600);
     work_for(cluster, TIMERS_LEARN_MS + 500);
     struct cluster_node *leader = cluster_leader(cluster);
@@ -159,9 +149,8 @@ static void test_detection_elects_at_once_when_pre_votes_cross(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_detection_is_as_quick_when_only_a_newcomer_can_win(void **state)
+TEST(test_detection_is_as_quick_when_only_a_newcomer_can_win)
 {
-    (void)state;
     struct cluster *cluster = with_default_timers(601);
     work_for(cluster, TIMERS_LEARN_MS + 500);
     struct cluster_node *leader = cluster_leader(cluster);
@@ -179,9 +168,8 @@ static void test_detection_is_as_quick_when_only_a_newcomer_can_win(void **state
     cluster_destroy(cluster);
 }
 
-static void test_detection_does_not_repeat_a_false_failover(void **state)
+TEST(test_detection_does_not_repeat_a_false_failover)
 {
-    (void)state;
     struct cluster *cluster = with_default_timers(602);
     work_for(cluster, TIMERS_LEARN_MS + 500);
     uint64_t term = cluster_facts(cluster_leader(cluster)).term;
@@ -197,9 +185,8 @@ static void test_detection_does_not_repeat_a_false_failover(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_detection_lets_no_follower_pause_during_a_failover(void **state)
+TEST(test_detection_lets_no_follower_pause_during_a_failover)
 {
-    (void)state;
     struct cluster *cluster = with_default_timers(600);
     work_for(cluster, TIMERS_LEARN_MS + 500);
     struct cluster_node *leader = cluster_leader(cluster);
@@ -218,15 +205,5 @@ static void test_detection_lets_no_follower_pause_during_a_failover(void **state
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_detection_of_a_dead_leader_takes_one_timeout),
-        cmocka_unit_test(test_detection_stays_as_quick_after_many_deaths),
-        cmocka_unit_test(test_detection_waits_for_the_patient_node_only_as_long_as_that_does),
-        cmocka_unit_test(test_detection_ends_no_leadership_that_is_late_now_and_then),
-        cmocka_unit_test(test_detection_elects_at_once_when_pre_votes_cross),
-        cmocka_unit_test(test_detection_is_as_quick_when_only_a_newcomer_can_win),
-        cmocka_unit_test(test_detection_does_not_repeat_a_false_failover),
-        cmocka_unit_test(test_detection_lets_no_follower_pause_during_a_failover),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

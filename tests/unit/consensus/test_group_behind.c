@@ -1,15 +1,9 @@
 /* How far nodes are behind, as the group tells it, and how much a start finds in the log. */
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "consensus/group.h"
 #include "tests/unit/support/crypto_set_up.h"
 #include "tests/unit/support/group_cluster.h"
+#include "tests/unit/support/test.h"
 
 #define MS 1000000ull
 #define SLACK_NS (300 * MS) /* messages travel, and a leader hears of them */
@@ -52,9 +46,8 @@ static void submit_for(unsigned ms, uint32_t bytes)
     }
 }
 
-static void test_group_at_rest_nobody_is_behind(void **state)
+TEST(test_group_at_rest_nobody_is_behind, set_up, tear_down)
 {
-    (void)state;
     cluster_run(cluster, 10000);
     assert_int_equal(told_by_leader_ns(follower), 0);
     for (unsigned number = 1; number <= cluster->count; number++) {
@@ -65,9 +58,8 @@ static void test_group_at_rest_nobody_is_behind(void **state)
     }
 }
 
-static void test_group_follower_stores_a_whole_epoch_before_it_applies_parts(void **state)
+TEST(test_group_follower_stores_a_whole_epoch_before_it_applies_parts, set_up, tear_down)
 {
-    (void)state;
     uint64_t first, last;
     const uint64_t epoch = ++cluster->next_epoch;
     assert_int_equal(cluster_submit_part(leader, epoch, 0, 2, 100, &first), STATUS_OK);
@@ -79,9 +71,8 @@ static void test_group_follower_stores_a_whole_epoch_before_it_applies_parts(voi
     assert_in_range(follower->applied_index, first, last);
 }
 
-static void test_group_follower_defers_applying_for_a_bounded_time(void **state)
+TEST(test_group_follower_defers_applying_for_a_bounded_time, set_up, tear_down)
 {
-    (void)state;
     uint64_t first;
     assert_int_equal(cluster_submit_part(leader, ++cluster->next_epoch, 0, 2, 100, &first),
                      STATUS_OK);
@@ -89,9 +80,8 @@ static void test_group_follower_defers_applying_for_a_bounded_time(void **state)
     assert_int_equal(follower->applied_index, first);
 }
 
-static void test_group_follower_cannot_pause_while_another_node_is_down(void **state)
+TEST(test_group_follower_cannot_pause_while_another_node_is_down, set_up, tear_down)
 {
-    (void)state;
     assert_false(group_can_pause(leader->group));
     assert_true(group_can_pause(follower->group));
     cluster_power_cut(cluster_follower(cluster, leader, 1));
@@ -99,9 +89,8 @@ static void test_group_follower_cannot_pause_while_another_node_is_down(void **s
     assert_false(group_can_pause(follower->group));
 }
 
-static void test_group_leader_tells_how_old_the_state_of_a_follower_is(void **state)
+TEST(test_group_leader_tells_how_old_the_state_of_a_follower_is, set_up, tear_down)
 {
-    (void)state;
     cluster_isolate(cluster, follower->number, true);
     cluster_run(cluster, 2000); /* nothing happens: it has everything */
     assert_int_equal(told_by_leader_ns(follower), 0);
@@ -113,9 +102,8 @@ static void test_group_leader_tells_how_old_the_state_of_a_follower_is(void **st
     assert_int_equal(told_by_leader_ns(cluster_follower(cluster, leader, 0)), 0);
 }
 
-static void test_group_leader_knows_it_too_when_its_log_was_cut(void **state)
+TEST(test_group_leader_knows_it_too_when_its_log_was_cut, set_up, tear_down)
 {
-    (void)state;
     uint64_t lacked = cluster_facts(leader).last_index + 1;
     cluster_isolate(cluster, follower->number, true);
     submit_for(4000, 65536);
@@ -123,9 +111,8 @@ static void test_group_leader_knows_it_too_when_its_log_was_cut(void **state)
     assert_in_range(told_by_leader_ns(follower), 4000 * MS - SLACK_NS, 4000 * MS + SLACK_NS);
 }
 
-static void test_group_follower_whose_disk_stands_tells_so(void **state)
+TEST(test_group_follower_whose_disk_stands_tells_so, set_up, tear_down)
 {
-    (void)state;
     follower->stalled_disk = true;
     submit_for(4000, 100);
     assert_in_range(cluster_facts(follower).unwritten_ns, 4000 * MS - SLACK_NS, 4000 * MS);
@@ -135,9 +122,8 @@ static void test_group_follower_whose_disk_stands_tells_so(void **state)
     assert_int_equal(cluster_facts(follower).unwritten_ns, 0);
 }
 
-static void test_group_follower_that_does_not_apply_tells_so(void **state)
+TEST(test_group_follower_that_does_not_apply_tells_so, set_up, tear_down)
 {
-    (void)state;
     follower->busy = true;
     submit_for(4000, 100);
     assert_in_range(cluster_facts(follower).behind_ns, 4000 * MS - SLACK_NS, 4000 * MS);
@@ -148,9 +134,8 @@ static void test_group_follower_that_does_not_apply_tells_so(void **state)
 
 /* -- what a start finds -- */
 
-static void test_group_start_tells_how_much_of_the_log_is_applied(void **state)
+TEST(test_group_start_tells_how_much_of_the_log_is_applied, set_up, tear_down)
 {
-    (void)state;
     submit_for(1000, 100);
     cluster_power_cut(follower);
     cluster_power_on(follower);
@@ -167,9 +152,8 @@ static void test_group_start_tells_how_much_of_the_log_is_applied(void **state)
 }
 
 /* BOUND: however long it ran, and however little each entry changed. */
-static void test_group_log_behind_the_checkpoint_is_short(void **state)
+TEST(test_group_log_behind_the_checkpoint_is_short, set_up, tear_down)
 {
-    (void)state;
     uint64_t longest = 0;
     for (unsigned i = 0; i < 3 * LOG_REPLAY_ENTRIES / 8; i++) {
         cluster_submit_some(cluster, 8, 64);
@@ -183,9 +167,8 @@ static void test_group_log_behind_the_checkpoint_is_short(void **state)
 }
 
 /* BOUND: a checkpoint that does not come is waited for. */
-static void test_group_has_no_room_for_more_than_a_start_may_find(void **state)
+TEST(test_group_has_no_room_for_more_than_a_start_may_find, set_up, tear_down)
 {
-    (void)state;
     leader->auto_checkpoint = false;
     uint64_t first = leader->superblock.raft_index;
     while (group_room(leader->group, 1, 64)) {
@@ -213,22 +196,19 @@ static uint64_t sent_ahead(unsigned count, uint32_t bytes)
     return cluster_facts(follower).last_index - before;
 }
 
-static void test_group_many_small_entries_are_under_way(void **state)
+TEST(test_group_many_small_entries_are_under_way, set_up, tear_down)
 {
-    (void)state;
     assert_in_range(sent_ahead(600, 1000), 590, 600); /* the last ones are on the link */
 }
 
-static void test_group_large_entries_under_way_are_bounded_in_bytes(void **state)
+TEST(test_group_large_entries_under_way_are_bounded_in_bytes, set_up, tear_down)
 {
-    (void)state;
     const uint64_t most = GROUP_INFLIGHT_BYTES_MAX / ENTRY_BODY_BYTES_MAX;
     assert_in_range(sent_ahead(100, ENTRY_BODY_BYTES_MAX), most, most + 1);
 }
 
-static void test_group_epoch_in_parts_takes_one_flush(void **state)
+TEST(test_group_epoch_in_parts_takes_one_flush, set_up, tear_down)
 {
-    (void)state;
     enum { PARTS = 5 };
     const uint64_t before[] = {leader->fake.disk.flushes, follower->fake.disk.flushes};
     uint64_t index = 0;
@@ -242,25 +222,7 @@ static void test_group_epoch_in_parts_takes_one_flush(void **state)
     assert_int_equal(follower->fake.disk.flushes - before[1], 1);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_group_at_rest_nobody_is_behind),
-        TEST(test_group_follower_stores_a_whole_epoch_before_it_applies_parts),
-        TEST(test_group_follower_defers_applying_for_a_bounded_time),
-        TEST(test_group_follower_cannot_pause_while_another_node_is_down),
-        TEST(test_group_leader_tells_how_old_the_state_of_a_follower_is),
-        TEST(test_group_leader_knows_it_too_when_its_log_was_cut),
-        TEST(test_group_follower_whose_disk_stands_tells_so),
-        TEST(test_group_follower_that_does_not_apply_tells_so),
-        TEST(test_group_start_tells_how_much_of_the_log_is_applied),
-        TEST(test_group_log_behind_the_checkpoint_is_short),
-        TEST(test_group_has_no_room_for_more_than_a_start_may_find),
-        TEST(test_group_many_small_entries_are_under_way),
-        TEST(test_group_large_entries_under_way_are_bounded_in_bytes),
-        TEST(test_group_epoch_in_parts_takes_one_flush),
-    };
-    return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
+    return tests_run(test_crypto_set_up, NULL);
 }

@@ -1,14 +1,9 @@
 /* consensus/log_mark.h: a log that has lost its end says so, and no other does. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "consensus/log_internal.h"
 #include "tests/unit/support/log_bench.h"
+#include "tests/unit/support/test.h"
 
 enum { BODY = 5000, MARKS_BYTES = LOG_MARK_BLOCKS * LOG_BLOCK };
 
@@ -80,9 +75,8 @@ static void assert_ends_with(uint64_t index)
 
 /* --- A lost end --- */
 
-static void test_end_of_any_length_that_is_lost_is_corrupt(void **state)
+TEST(test_end_of_any_length_that_is_lost_is_corrupt, set_up, tear_down)
 {
-    (void)state;
     write_batches(5);
     go_quiet(bench);
     uint64_t end = REGION_OFFSET + bench->log->head, batches[8];
@@ -99,9 +93,8 @@ static void test_end_of_any_length_that_is_lost_is_corrupt(void **state)
         STATUS_CORRUPT);
 }
 
-static void test_log_that_never_goes_quiet_is_marked_without_a_flush(void **state)
+TEST(test_log_that_never_goes_quiet_is_marked_without_a_flush, set_up, tear_down)
 {
-    (void)state;
     for (unsigned ms = 0; ms <= LOG_MARKER_MS; ms += 20) {
         write_batches(1);
         bench->fake.now_ns += 20 * MS;
@@ -111,9 +104,8 @@ static void test_log_that_never_goes_quiet_is_marked_without_a_flush(void **stat
     assert_cut_behind(last - 2);
 }
 
-static void test_lost_replacement_is_corrupt_though_the_log_is_longer(void **state)
+TEST(test_lost_replacement_is_corrupt_though_the_log_is_longer, set_up, tear_down)
 {
-    (void)state;
     write_batches(5);
     go_quiet(bench);
     append_many(bench, 4, 1, 2, BODY);
@@ -122,9 +114,8 @@ static void test_lost_replacement_is_corrupt_though_the_log_is_longer(void **sta
     assert_cut_behind(last);
 }
 
-static void test_one_lost_block_and_the_marker_are_repaired(void **state)
+TEST(test_one_lost_block_and_the_marker_are_repaired, set_up, tear_down)
 {
-    (void)state;
     write_batches(3);
     go_quiet(bench);
     zero_from(batch_of(last) + LOG_BLOCK);
@@ -132,9 +123,8 @@ static void test_one_lost_block_and_the_marker_are_repaired(void **state)
     assert_entry(bench, last, 1);
 }
 
-static void test_lost_end_that_a_checkpoint_covers_is_no_loss(void **state)
+TEST(test_lost_end_that_a_checkpoint_covers_is_no_loss, set_up, tear_down)
 {
-    (void)state;
     write_batches(3);
     go_quiet(bench);
     zero_from(batch_of(3));
@@ -147,9 +137,8 @@ static void test_lost_end_that_a_checkpoint_covers_is_no_loss(void **state)
     assert_cut_behind(last - 1);
 }
 
-static void test_lost_end_behind_a_checkpoint_of_a_later_term_is_no_loss(void **state)
+TEST(test_lost_end_behind_a_checkpoint_of_a_later_term_is_no_loss, set_up, tear_down)
 {
-    (void)state;
     write_batches(5);
     go_quiet(bench);
     zero_from(batch_of(2));
@@ -161,9 +150,8 @@ static void test_lost_end_behind_a_checkpoint_of_a_later_term_is_no_loss(void **
 /* --- The mark itself --- */
 
 /* The round of a mark, with its batch lost: the mark is torn after each of its bytes. */
-static void test_torn_mark_leaves_a_true_one(void **state)
+TEST(test_torn_mark_leaves_a_true_one, set_up, tear_down)
 {
-    (void)state;
     static uint8_t old[MARKS_BYTES], new[MARKS_BYTES];
     for (unsigned turn = 0; turn < 3; turn++) {
         write_batches(1);
@@ -190,9 +178,8 @@ static void test_torn_mark_leaves_a_true_one(void **state)
     assert_cut_behind(last - 2);
 }
 
-static void test_mark_names_nothing_of_its_own_round(void **state)
+TEST(test_mark_names_nothing_of_its_own_round, set_up, tear_down)
 {
-    (void)state;
     write_batches(2);
     bench->fake.now_ns += LOG_MARKER_MS * MS;
     append_many(bench, last + 1, 1, 1, BODY);
@@ -204,9 +191,8 @@ static void test_mark_names_nothing_of_its_own_round(void **state)
     assert_int_equal(log_known_commit(bench->log), last);
 }
 
-static void test_disk_without_a_readable_mark_opens_and_gets_one(void **state)
+TEST(test_disk_without_a_readable_mark_opens_and_gets_one, set_up, tear_down)
 {
-    (void)state;
     write_batches(3);
     go_quiet(bench);
     put(log_mark_offset(0), NULL, MARKS_BYTES);
@@ -219,9 +205,8 @@ static void test_disk_without_a_readable_mark_opens_and_gets_one(void **state)
 }
 
 /* As a release without marks leaves it: that replaces entries, and laps the ring. */
-static void test_outdated_mark_does_no_harm(void **state)
+TEST(test_outdated_mark_does_no_harm, set_up, tear_down)
 {
-    (void)state;
     static uint8_t old[MARKS_BYTES];
     write_batches(3);
     log_note_commit(bench->log, last);
@@ -244,9 +229,8 @@ static void test_outdated_mark_does_no_harm(void **state)
     assert_ends_with(last);
 }
 
-static void test_mark_of_another_incarnation_is_none(void **state)
+TEST(test_mark_of_another_incarnation_is_none, set_up, tear_down)
 {
-    (void)state;
     write_batches(3);
     go_quiet(bench);
     assert_int_equal(
@@ -257,9 +241,8 @@ static void test_mark_of_another_incarnation_is_none(void **state)
 
 /* --- The commit index --- */
 
-static void test_commit_that_comes_late_is_stored_and_then_the_log_rests(void **state)
+TEST(test_commit_that_comes_late_is_stored_and_then_the_log_rests, set_up, tear_down)
 {
-    (void)state;
     write_batches(3);
     go_quiet(bench);
     log_note_commit(bench->log, 3);
@@ -273,9 +256,8 @@ static void test_commit_that_comes_late_is_stored_and_then_the_log_rests(void **
     assert_int_equal(log_deadline_ns(bench->log), UINT64_MAX);
 }
 
-static void test_known_commit_stays_between_checkpoint_and_end(void **state)
+TEST(test_known_commit_stays_between_checkpoint_and_end, set_up, tear_down)
 {
-    (void)state;
     write_batches(2);
     append_many(bench, last + 1, 1, 1, BODY);
     log_note_commit(bench->log, 100);
@@ -291,24 +273,7 @@ static void test_known_commit_stays_between_checkpoint_and_end(void **state)
     assert_int_equal(log_known_commit(bench->log), 50);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_end_of_any_length_that_is_lost_is_corrupt),
-        TEST(test_log_that_never_goes_quiet_is_marked_without_a_flush),
-        TEST(test_lost_replacement_is_corrupt_though_the_log_is_longer),
-        TEST(test_one_lost_block_and_the_marker_are_repaired),
-        TEST(test_lost_end_that_a_checkpoint_covers_is_no_loss),
-        TEST(test_lost_end_behind_a_checkpoint_of_a_later_term_is_no_loss),
-        TEST(test_torn_mark_leaves_a_true_one),
-        TEST(test_mark_names_nothing_of_its_own_round),
-        TEST(test_disk_without_a_readable_mark_opens_and_gets_one),
-        TEST(test_outdated_mark_does_no_harm),
-        TEST(test_mark_of_another_incarnation_is_none),
-        TEST(test_commit_that_comes_late_is_stored_and_then_the_log_rests),
-        TEST(test_known_commit_stays_between_checkpoint_and_end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

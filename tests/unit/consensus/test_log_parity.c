@@ -1,14 +1,9 @@
 /* consensus/log_parity.h: one bad or unreadable block does not cost the log. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "consensus/log_internal.h"
 #include "tests/unit/support/log_bench.h"
+#include "tests/unit/support/test.h"
 
 enum { BODY = 9000, LARGE_BODY = 60000 };
 
@@ -53,9 +48,8 @@ static void assert_restarts_whole(void)
     }
 }
 
-static void test_any_one_block_is_repaired_on_the_disk(void **state)
+TEST(test_any_one_block_is_repaired_on_the_disk, set_up, tear_down)
 {
-    (void)state;
     for (unsigned life = 0; life < 2; life++) {
         assert_restarts_whole();
         write_batches(2, BODY);
@@ -68,9 +62,8 @@ static void test_any_one_block_is_repaired_on_the_disk(void **state)
     }
 }
 
-static void test_each_run_has_its_own_repair_across_the_wrap(void **state)
+TEST(test_each_run_has_its_own_repair_across_the_wrap, set_up, tear_down)
 {
-    (void)state;
     write_batches(240, LARGE_BODY);
     bench->checkpoint = last;
     log_cut(bench->log, last);
@@ -83,9 +76,8 @@ static void test_each_run_has_its_own_repair_across_the_wrap(void **state)
     assert_restarts_whole();
 }
 
-static void test_log_that_never_goes_quiet_has_parity_at_little_cost(void **state)
+TEST(test_log_that_never_goes_quiet_has_parity_at_little_cost, set_up, tear_down)
 {
-    (void)state;
     for (unsigned ms = 0; ms <= LOG_MARKER_MS; ms += 2) {
         write_batches(1, 100);
         bench->fake.now_ns += 2 * MS;
@@ -96,9 +88,8 @@ static void test_log_that_never_goes_quiet_has_parity_at_little_cost(void **stat
     assert_restarts_whole();
 }
 
-static void test_two_bad_blocks_of_a_run_or_bad_parity_are_corruption(void **state)
+TEST(test_two_bad_blocks_of_a_run_or_bad_parity_are_corruption, set_up, tear_down)
 {
-    (void)state;
     write_batches(4, BODY);
     go_quiet(bench);
     const uint64_t others[] = {place_of(bench, 4), (DISK_PARITY_BLOCK_FIRST + 1ull) * LOG_BLOCK};
@@ -121,9 +112,8 @@ static enum status curing_write(void *context, uint64_t offset, const void *buff
     return plain_write(context, offset, buffer, bytes);
 }
 
-static void test_unreadable_block_is_rewritten_or_ignored_if_unused(void **state)
+TEST(test_unreadable_block_is_rewritten_or_ignored_if_unused, set_up, tear_down)
 {
-    (void)state;
     write_batches(4, BODY);
     go_quiet(bench);
     plain_write = bench->fake.machine.block_write;
@@ -135,9 +125,8 @@ static void test_unreadable_block_is_rewritten_or_ignored_if_unused(void **state
     assert_restarts_whole();
 }
 
-static void test_unreadable_last_batch_is_not_taken_for_a_torn_one(void **state)
+TEST(test_unreadable_last_batch_is_not_taken_for_a_torn_one, set_up, tear_down)
 {
-    (void)state;
     write_batches(4, BODY);
     const uint64_t place = place_of(bench, last);
     for (uint64_t block = 0; block < 2; block++) {
@@ -146,17 +135,7 @@ static void test_unreadable_last_batch_is_not_taken_for_a_torn_one(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_any_one_block_is_repaired_on_the_disk),
-        TEST(test_each_run_has_its_own_repair_across_the_wrap),
-        TEST(test_log_that_never_goes_quiet_has_parity_at_little_cost),
-        TEST(test_two_bad_blocks_of_a_run_or_bad_parity_are_corruption),
-        TEST(test_unreadable_block_is_rewritten_or_ignored_if_unused),
-        TEST(test_unreadable_last_batch_is_not_taken_for_a_torn_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* Whole nodes of different releases in one cluster: who gets a link, whose verdicts count, and
  * when a capability may be used. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, WATCH_TURNS = 3000, CAPABILITY_NEW = 1u << 30, CAPABILITY_OF_ONE = 1u << 31 };
 
@@ -75,16 +70,14 @@ static const char *status_of(unsigned number)
     return nodes_ask(&nodes->node[number], "status");
 }
 
-static void test_what_all_nodes_have_may_be_used_and_what_one_has_may_not(void **state)
+TEST(test_what_all_nodes_have_may_be_used_and_what_one_has_may_not, set_up, nodes_tear_down)
 {
-    (void)state;
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
     assert_false(anyone_may_use(CAPABILITY_OF_ONE));
 }
 
-static void test_nothing_new_is_used_while_a_node_is_away(void **state)
+TEST(test_nothing_new_is_used_while_a_node_is_away, set_up, nodes_tear_down)
 {
-    (void)state;
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
     nodes_power_cut(&nodes->node[3]);
     nodes_run(nodes, 2000, NULL);
@@ -94,17 +87,15 @@ static void test_nothing_new_is_used_while_a_node_is_away(void **state)
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
 }
 
-static void test_the_previous_release_is_a_full_member(void **state)
+TEST(test_the_previous_release_is_a_full_member, set_up, nodes_tear_down)
 {
-    (void)state;
     restart_as(3, previous);
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     assert_non_null(strstr(status_of(1), "release " RELEASE_PREVIOUS_TEXT " "));
 }
 
-static void test_a_later_release_with_unknown_bits_is_a_full_member(void **state)
+TEST(test_a_later_release_with_unknown_bits_is_a_full_member, set_up, nodes_tear_down)
 {
-    (void)state;
     restart_as(2, (struct release_hello){255, 255, 255, UINT32_MAX});
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     assert_true(nodes_run(nodes, TURNS, all_may_use_new));
@@ -134,9 +125,8 @@ static uint64_t incarnation_of(unsigned number)
     return store_superblock(nodes->node[number].node->store)->incarnation;
 }
 
-static void test_an_older_release_gets_no_link_and_keeps_its_disk(void **state)
+TEST(test_an_older_release_gets_no_link_and_keeps_its_disk, set_up, nodes_tear_down)
 {
-    (void)state;
     const uint64_t incarnation = incarnation_of(3);
     restart_as(3, too_old);
     assert_no_link_to(3);
@@ -164,9 +154,8 @@ static uint64_t put_back_old_disk(void)
     return incarnation;
 }
 
-static void test_an_older_release_with_a_stale_disk_is_not_told_so(void **state)
+TEST(test_an_older_release_with_a_stale_disk_is_not_told_so, set_up, nodes_tear_down)
 {
-    (void)state;
     const uint64_t incarnation = put_back_old_disk();
     power_on_as(3, too_old);
     assert_no_link_to(3);
@@ -180,9 +169,8 @@ static void make_majority_too_old(void)
     nodes->node[1].node->release = nodes->node[2].node->release = too_old;
 }
 
-static void test_an_older_majority_makes_no_damaged_node_erase_its_disk(void **state)
+TEST(test_an_older_majority_makes_no_damaged_node_erase_its_disk, set_up, nodes_tear_down)
 {
-    (void)state;
     const uint64_t incarnation = incarnation_of(3);
     node_await_repair(nodes->node[3].node, "a test says so");
     make_majority_too_old();
@@ -191,9 +179,8 @@ static void test_an_older_majority_makes_no_damaged_node_erase_its_disk(void **s
     assert_int_equal(incarnation_of(3), incarnation);
 }
 
-static void test_an_older_majority_dismisses_no_node(void **state)
+TEST(test_an_older_majority_dismisses_no_node, set_up, nodes_tear_down)
 {
-    (void)state;
     const uint64_t incarnation = put_back_old_disk();
     make_majority_too_old();
     nodes_power_on(&nodes->node[3]);
@@ -203,9 +190,8 @@ static void test_an_older_majority_dismisses_no_node(void **state)
     assert_true(nodes_serving(&nodes->node[3]));
 }
 
-static void test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened(void **state)
+TEST(test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *node = &nodes->node[3];
     struct disk_superblock superblock = *store_superblock(node->node->store);
     superblock.version = DISK_VERSION_OLDEST;
@@ -227,17 +213,5 @@ static void test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened(void *
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_what_all_nodes_have_may_be_used_and_what_one_has_may_not),
-        TEST(test_nothing_new_is_used_while_a_node_is_away),
-        TEST(test_the_previous_release_is_a_full_member),
-        TEST(test_a_later_release_with_unknown_bits_is_a_full_member),
-        TEST(test_an_older_release_gets_no_link_and_keeps_its_disk),
-        TEST(test_an_older_release_with_a_stale_disk_is_not_told_so),
-        TEST(test_an_older_majority_makes_no_damaged_node_erase_its_disk),
-        TEST(test_an_older_majority_dismisses_no_node),
-        TEST(test_a_disk_of_the_oldest_version_is_raised_when_it_is_opened),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* What two disks can conclude from each other's ancestry and standing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "consensus/standing.h"
+#include "tests/unit/support/test.h"
 
 enum { ONE = 0x101, TWO = 0x202, SEVERAL = 0 };
 
@@ -25,9 +20,8 @@ static bool diverge(const struct ancestry *a, const struct ancestry *b)
 
 /* --- Ancestries --- */
 
-static void test_ancestry_that_lags_or_has_gaps_does_not_diverge(void **state)
+TEST(test_ancestry_that_lags_or_has_gaps_does_not_diverge)
 {
-    (void)state;
     struct ancestry whole = {0}, lagging = {0}, installed = {0};
     add(&whole, 2, 1, 50);
     add(&whole, 3, 51, 90);
@@ -40,9 +34,8 @@ static void test_ancestry_that_lags_or_has_gaps_does_not_diverge(void **state)
     assert_false(diverge(&lagging, &installed));
 }
 
-static void test_ancestry_with_a_term_that_begins_within_another_diverges(void **state)
+TEST(test_ancestry_with_a_term_that_begins_within_another_diverges)
 {
-    (void)state;
     struct ancestry intact = {0}, forked = {0};
     add(&intact, 2, 1, 50);
     add(&forked, 3, 50, 900);
@@ -51,9 +44,8 @@ static void test_ancestry_with_a_term_that_begins_within_another_diverges(void *
     assert_false(diverge(&intact, &forked));
 }
 
-static void test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids(void **state)
+TEST(test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids)
 {
-    (void)state;
     struct ancestry a = {0}, b = {0};
     add(&a, 3, 51, 60);
     add(&b, 3, 51, 60);
@@ -63,9 +55,8 @@ static void test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids(voi
     assert_true(diverge(&a, &b));
 }
 
-static void test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_term(void **state)
+TEST(test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_term)
 {
-    (void)state;
     struct ancestry follower = {0}, leader = {0}, twin = {0};
     add(&follower, 2, 1, 50);
     add(&follower, 3, 51, 70);
@@ -82,9 +73,8 @@ static void test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_
     assert_true(ancestry_repeats_term(&follower, &leader));
 }
 
-static void test_ancestry_that_is_full_forgets_its_oldest_term(void **state)
+TEST(test_ancestry_that_is_full_forgets_its_oldest_term)
 {
-    (void)state;
     struct ancestry ancestry = {0};
     for (uint64_t term = 1; term <= ANCESTRY_TERMS_MAX + 1; term++) {
         add(&ancestry, term, 10 * term, 10 * term + 9);
@@ -93,9 +83,8 @@ static void test_ancestry_that_is_full_forgets_its_oldest_term(void **state)
     assert_int_equal(ancestry_end(&ancestry).term, ANCESTRY_TERMS_MAX + 1);
 }
 
-static void test_ancestry_ignores_an_entry_that_cannot_follow(void **state)
+TEST(test_ancestry_ignores_an_entry_that_cannot_follow)
 {
-    (void)state;
     struct ancestry ancestry = {0};
     add(&ancestry, 3, 1, 50);
     ancestry_extend(&ancestry, 50, 4);
@@ -104,9 +93,8 @@ static void test_ancestry_ignores_an_entry_that_cannot_follow(void **state)
     assert_int_equal(ancestry_end(&ancestry).last, 50);
 }
 
-static void test_ancestry_out_of_order_or_too_long_is_invalid(void **state)
+TEST(test_ancestry_out_of_order_or_too_long_is_invalid)
 {
-    (void)state;
     const struct ancestry bad[] = {
         {.count = ANCESTRY_TERMS_MAX + 1},
         {.count = 1, .spans = {{.term = 1, .first = 5, .last = 4}}},
@@ -137,42 +125,37 @@ static int set_up(void **state)
     return 0;
 }
 
-static void test_standing_old_copy_yields_despite_its_term_and_length(void **state)
+TEST(test_standing_old_copy_yields_despite_its_term_and_length, set_up)
 {
-    (void)state;
     assert_true(standing_is_superseded(&old_copy, &grown));
     assert_true(standing_may_give_up(&old_copy, &grown));
     assert_false(standing_is_superseded(&grown, &old_copy));
     assert_false(standing_may_give_up(&grown, &old_copy));
 }
 
-static void test_standing_changes_that_a_copy_made_alone_do_not_make_it_newer(void **state)
+TEST(test_standing_changes_that_a_copy_made_alone_do_not_make_it_newer, set_up)
 {
-    (void)state;
     assert_true(standing_configure(&old_copy, 4000, ONE));
     assert_true(standing_is_older(&old_copy, &grown));
     assert_true(standing_is_superseded(&old_copy, &grown));
 }
 
-static void test_standing_sole_voter_that_the_newest_roster_wants_is_not_superseded(void **state)
+TEST(test_standing_sole_voter_that_the_newest_roster_wants_is_not_superseded, set_up)
 {
-    (void)state;
     old_copy.is_wanted_alone = 1;
     assert_false(standing_may_give_up(&old_copy, &grown));
     grown.generation++;
     assert_true(standing_may_give_up(&old_copy, &grown));
 }
 
-static void test_standing_spare_of_an_old_copy_keeps_its_commits(void **state)
+TEST(test_standing_spare_of_an_old_copy_keeps_its_commits, set_up)
 {
-    (void)state;
     old_copy.raft_id = 0x303;
     assert_false(standing_may_give_up(&old_copy, &grown));
 }
 
-static void test_standing_sole_voter_is_not_older_than_its_spare(void **state)
+TEST(test_standing_sole_voter_is_not_older_than_its_spare, set_up)
 {
-    (void)state;
     struct standing spare = {.raft_id = TWO};
     standing_configure(&old_copy, 40, ONE);
     standing_configure(&spare, 40, ONE);
@@ -180,9 +163,8 @@ static void test_standing_sole_voter_is_not_older_than_its_spare(void **state)
     assert_true(standing_may_give_up(&spare, &old_copy));
 }
 
-static void test_standing_disk_stays_until_the_leader_has_its_commits(void **state)
+TEST(test_standing_disk_stays_until_the_leader_has_its_commits, set_up)
 {
-    (void)state;
     struct standing leader = grown;
     ancestry_truncate(&leader.ancestry, 99);
     assert_false(standing_may_give_up(&grown, &leader));
@@ -193,9 +175,8 @@ static void test_standing_disk_stays_until_the_leader_has_its_commits(void **sta
     assert_true(standing_may_give_up(&grown, &leader));
 }
 
-static void test_standing_is_read_without_unused_spans_but_not_if_it_is_cut(void **state)
+TEST(test_standing_is_read_without_unused_spans_but_not_if_it_is_cut, set_up)
 {
-    (void)state;
     const struct standing sent[2] = {grown};
     const size_t bytes = sizeof grown - ancestry_unused_bytes(&grown.ancestry);
     struct standing taken;
@@ -210,24 +191,5 @@ static void test_standing_is_read_without_unused_spans_but_not_if_it_is_cut(void
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ancestry_that_lags_or_has_gaps_does_not_diverge),
-        cmocka_unit_test(test_ancestry_with_a_term_that_begins_within_another_diverges),
-        cmocka_unit_test(test_ancestry_with_two_terms_of_one_number_diverges_by_their_ids),
-        cmocka_unit_test(test_ancestry_of_whole_logs_may_differ_only_after_their_last_common_term),
-        cmocka_unit_test(test_ancestry_that_is_full_forgets_its_oldest_term),
-        cmocka_unit_test(test_ancestry_ignores_an_entry_that_cannot_follow),
-        cmocka_unit_test(test_ancestry_out_of_order_or_too_long_is_invalid),
-        cmocka_unit_test_setup(test_standing_old_copy_yields_despite_its_term_and_length, set_up),
-        cmocka_unit_test_setup(test_standing_changes_that_a_copy_made_alone_do_not_make_it_newer,
-                               set_up),
-        cmocka_unit_test_setup(
-            test_standing_sole_voter_that_the_newest_roster_wants_is_not_superseded, set_up),
-        cmocka_unit_test_setup(test_standing_spare_of_an_old_copy_keeps_its_commits, set_up),
-        cmocka_unit_test_setup(test_standing_sole_voter_is_not_older_than_its_spare, set_up),
-        cmocka_unit_test_setup(test_standing_disk_stays_until_the_leader_has_its_commits, set_up),
-        cmocka_unit_test_setup(test_standing_is_read_without_unused_spans_but_not_if_it_is_cut,
-                               set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* consensus/timers.h: how long a leader may be silent. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "consensus/timers.h"
+#include "tests/unit/support/test.h"
 
 #define MS 1000000ull
 
@@ -35,9 +30,8 @@ static void beat_for(uint64_t ms, uint64_t interval_ms)
     }
 }
 
-static void test_timers_hold_as_configured_until_something_was_learned(void **state)
+TEST(test_timers_hold_as_configured_until_something_was_learned, set_up)
 {
-    (void)state;
     assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
     timers_voted(&timers);
     beat_for(TIMERS_LEARN_MS - 100, TIMERS_HEARTBEAT_MS);
@@ -47,9 +41,8 @@ static void test_timers_hold_as_configured_until_something_was_learned(void **st
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_give_the_target_of_a_transfer_the_configured_time(void **state)
+TEST(test_timers_give_the_target_of_a_transfer_the_configured_time, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
     timers_transferred(&timers, now);
     beat_for(TIMERS_TRANSFER_MS - 100, TIMERS_HEARTBEAT_MS);
@@ -58,9 +51,8 @@ static void test_timers_give_the_target_of_a_transfer_the_configured_time(void *
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_a_late_beat_is_remembered_for_long(void **state)
+TEST(test_timers_a_late_beat_is_remembered_for_long, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
     now += 60 * MS;
     beat_for(100, TIMERS_HEARTBEAT_MS);
@@ -71,9 +63,8 @@ static void test_timers_a_late_beat_is_remembered_for_long(void **state)
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_a_newcomer_supports_others_before_it_would_stand(void **state)
+TEST(test_timers_a_newcomer_supports_others_before_it_would_stand, set_up)
 {
-    (void)state;
     beat_for(TIMERS_SETTLE_MS - 100, TIMERS_HEARTBEAT_MS);
     assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
     assert_int_equal(timers_support_ms(&timers, now), TIMERS_ELECTION_MS_MIN);
@@ -81,9 +72,8 @@ static void test_timers_a_newcomer_supports_others_before_it_would_stand(void **
     assert_int_equal(timers_support_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_delays_of_a_newcomer_that_catches_up_do_not_count(void **state)
+TEST(test_timers_delays_of_a_newcomer_that_catches_up_do_not_count, set_up)
 {
-    (void)state;
     for (unsigned i = 0; i < 50; i++) {
         beat_for(200, 100);
         timers_catching_up(&timers, now);
@@ -92,9 +82,8 @@ static void test_timers_delays_of_a_newcomer_that_catches_up_do_not_count(void *
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_delays_of_a_new_leader_count_for_seconds_only(void **state)
+TEST(test_timers_delays_of_a_new_leader_count_for_seconds_only, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
     timers_heard(&timers, now, true);
     beat_for(500, 100);
@@ -103,18 +92,16 @@ static void test_timers_delays_of_a_new_leader_count_for_seconds_only(void **sta
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_never_wait_longer_than_configured(void **state)
+TEST(test_timers_never_wait_longer_than_configured, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS, TIMERS_HEARTBEAT_MS);
     now += 5000 * MS;
     beat_for(100, TIMERS_HEARTBEAT_MS);
     assert_int_equal(timers_election_ms(&timers, now), BOOT_CONFIG_ELECTION_TIMEOUT_MS);
 }
 
-static void test_timers_a_leader_that_lived_teaches_patience(void **state)
+TEST(test_timers_a_leader_that_lived_teaches_patience, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS + 100, TIMERS_HEARTBEAT_MS);
     now += 50 * MS;
     timers_silent(&timers, now);
@@ -124,9 +111,8 @@ static void test_timers_a_leader_that_lived_teaches_patience(void **state)
     assert_in_range(timers_election_ms(&timers, now), 190, BOOT_CONFIG_ELECTION_TIMEOUT_MS);
 }
 
-static void test_timers_a_dead_leader_teaches_nothing(void **state)
+TEST(test_timers_a_dead_leader_teaches_nothing, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS + 100, TIMERS_HEARTBEAT_MS);
     now += 70 * MS;
     timers_silent(&timers, now);
@@ -141,9 +127,8 @@ static void test_timers_a_dead_leader_teaches_nothing(void **state)
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_rest_while_there_is_no_work(void **state)
+TEST(test_timers_rest_while_there_is_no_work, set_up)
 {
-    (void)state;
     beat_for(TIMERS_LEARN_MS + 100, TIMERS_HEARTBEAT_MS);
     assert_int_equal(timers_heartbeat_ms(&timers, now, true), TIMERS_HEARTBEAT_MS);
     uint64_t worked = now;
@@ -159,9 +144,8 @@ static void test_timers_rest_while_there_is_no_work(void **state)
     assert_int_equal(timers_election_ms(&timers, now), CALM_MS);
 }
 
-static void test_timers_that_a_user_has_set_stay(void **state)
+TEST(test_timers_that_a_user_has_set_stay, set_up)
 {
-    (void)state;
     const struct boot_config set[] = {
         {.heartbeat_ms = 50, .election_timeout_ms = 200, .timers_fixed = 1},
         {.heartbeat_ms = 30, .election_timeout_ms = 200},
@@ -183,9 +167,8 @@ static void fail_falsely(void)
     beat_for(5000, TIMERS_DEDICATED_HEARTBEAT_MS);
 }
 
-static void test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failover(void **state)
+TEST(test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failover, set_up)
 {
-    (void)state;
     timers.is_dedicated = true;
     beat_for(TIMERS_LEARN_MS, TIMERS_DEDICATED_HEARTBEAT_MS);
     timers_transferred(&timers, now);
@@ -202,20 +185,5 @@ static void test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failo
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, NULL)
-    const struct CMUnitTest tests[] = {
-        TEST(test_timers_hold_as_configured_until_something_was_learned),
-        TEST(test_timers_give_the_target_of_a_transfer_the_configured_time),
-        TEST(test_timers_a_late_beat_is_remembered_for_long),
-        TEST(test_timers_a_newcomer_supports_others_before_it_would_stand),
-        TEST(test_timers_delays_of_a_newcomer_that_catches_up_do_not_count),
-        TEST(test_timers_delays_of_a_new_leader_count_for_seconds_only),
-        TEST(test_timers_never_wait_longer_than_configured),
-        TEST(test_timers_a_leader_that_lived_teaches_patience),
-        TEST(test_timers_a_dead_leader_teaches_nothing),
-        TEST(test_timers_rest_while_there_is_no_work),
-        TEST(test_timers_that_a_user_has_set_stay),
-        TEST(test_timers_dedicated_exceed_the_cap_only_after_a_second_false_failover),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

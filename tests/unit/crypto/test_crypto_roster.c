@@ -1,14 +1,9 @@
 /* Rosters: who may sign one, and who can decrypt it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "crypto/roster.h"
 #include "include/hash64.h"
 #include "tests/unit/support/crypto_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { OWNER = 0, STRANGER = 4, PEOPLE }; /* and nodes 1 to 3 */
 
@@ -47,9 +42,8 @@ static void assert_refused(const char *refusal, const char *words)
     assert_true(refusal != NULL && strstr(refusal, words) != NULL);
 }
 
-static void test_only_members_and_administrators_decrypt(void **state)
+TEST(test_only_members_and_administrators_decrypt, set_up)
 {
-    (void)state;
     assert_null(propose(OWNER));
     assert_int_equal(roster_open_as_node(&roster, 2, &people[2], &opened.secrets), STATUS_OK);
     assert_string_equal(opened.secrets.settings, "text");
@@ -63,9 +57,8 @@ static void test_only_members_and_administrators_decrypt(void **state)
     assert_int_equal(roster_open_as_node(&roster, 2, &impostor, &opened.secrets), STATUS_CORRUPT);
 }
 
-static void test_an_altered_roster_is_refused(void **state)
+TEST(test_an_altered_roster_is_refused, set_up)
 {
-    (void)state;
     assert_null(propose(OWNER));
     for (size_t at = 0; at < offsetof(struct roster, endorsements); at += 31) {
         ((uint8_t *)&roster)[at] ^= 2;
@@ -75,9 +68,8 @@ static void test_an_altered_roster_is_refused(void **state)
     }
 }
 
-static void test_a_stranger_needs_a_majority_of_the_present_nodes(void **state)
+TEST(test_a_stranger_needs_a_majority_of_the_present_nodes, set_up)
 {
-    (void)state;
     memcpy(draft.head.admins[0].key, people[STRANGER].public_key, 32);
     assert_refused(propose(STRANGER), "neither an administrator");
     roster_endorse(&roster, 1, &people[1]);
@@ -89,9 +81,8 @@ static void test_a_stranger_needs_a_majority_of_the_present_nodes(void **state)
     assert_refused(roster_check_next(&roster, &known), "neither an administrator");
 }
 
-static void test_a_roster_applies_only_to_its_generation_and_lineage(void **state)
+TEST(test_a_roster_applies_only_to_its_generation_and_lineage, set_up)
 {
-    (void)state;
     draft.head.generation = 2;
     assert_refused(propose(OWNER), "skips");
     assert_null(roster_check_later(&roster, &known));
@@ -101,9 +92,8 @@ static void test_a_roster_applies_only_to_its_generation_and_lineage(void **stat
     assert_refused(roster_check_later(&roster, &known), "recovery");
 }
 
-static void test_unusable_rosters_are_refused(void **state)
+TEST(test_unusable_rosters_are_refused, set_up)
 {
-    (void)state;
     draft.head.nodes[0].role = ROSTER_LEAVING;
     assert_refused(propose(OWNER), "1, 3 or 5");
     draft.head.nodes[1].role = ROSTER_SPARE;
@@ -122,12 +112,5 @@ static void test_unusable_rosters_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_only_members_and_administrators_decrypt, set_up),
-        cmocka_unit_test_setup(test_an_altered_roster_is_refused, set_up),
-        cmocka_unit_test_setup(test_a_stranger_needs_a_majority_of_the_present_nodes, set_up),
-        cmocka_unit_test_setup(test_a_roster_applies_only_to_its_generation_and_lineage, set_up),
-        cmocka_unit_test_setup(test_unusable_rosters_are_refused, set_up),
-    };
-    return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
+    return tests_run(test_crypto_set_up, NULL);
 }

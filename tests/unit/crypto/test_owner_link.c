@@ -1,16 +1,11 @@
 /* The owner's requests to a node and their answers: two ends joined by a wire that the test holds. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "crypto/owner_link.h"
 #include "tests/unit/support/crypto_set_up.h"
 #include "tests/unit/support/fake_machine.h"
+#include "tests/unit/support/test.h"
 
 enum { NODE = 2, DEADLINE_NS = 1000, EVENTS_MAX = 16 };
 
@@ -163,21 +158,18 @@ static void check_request_and_answer(size_t piece)
     ends_free(ends);
 }
 
-static void test_owner_link_request_is_answered(void **state)
+TEST(test_owner_link_request_is_answered)
 {
-    (void)state;
     check_request_and_answer(SIZE_MAX);
 }
 
-static void test_owner_link_cut_into_bytes_gives_the_same(void **state)
+TEST(test_owner_link_cut_into_bytes_gives_the_same)
 {
-    (void)state;
     check_request_and_answer(1);
 }
 
-static void test_owner_link_answers_may_come_in_another_order(void **state)
+TEST(test_owner_link_answers_may_come_in_another_order)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     uint32_t first = ask(ends, "slow"), second = ask(ends, "fast");
     settle(ends, SIZE_MAX);
@@ -192,9 +184,8 @@ static void test_owner_link_answers_may_come_in_another_order(void **state)
 }
 
 /* As many requests as may be open, each and its answer as long as may be, all under way at once. */
-static void test_owner_link_all_at_their_bounds_arrive(void **state)
+TEST(test_owner_link_all_at_their_bounds_arrive)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     char *line = calloc(1, OWNER_LINE_BYTES_MAX + 1),
          *answer = calloc(1, OWNER_ANSWER_BYTES_MAX + 1);
@@ -224,9 +215,8 @@ static void test_owner_link_all_at_their_bounds_arrive(void **state)
     ends_free(ends);
 }
 
-static void test_owner_link_works_again_after_it_was_closed(void **state)
+TEST(test_owner_link_works_again_after_it_was_closed)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     uint32_t old = ask(ends, "status");
     settle(ends, SIZE_MAX);
@@ -244,9 +234,8 @@ static void test_owner_link_works_again_after_it_was_closed(void **state)
 
 /* --- What this side is told wrongly ----------------------------------------------------------- */
 
-static void test_owner_link_line_out_of_bounds_is_invalid(void **state)
+TEST(test_owner_link_line_out_of_bounds_is_invalid)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     char *line = calloc(1, OWNER_LINE_BYTES_MAX + 2);
     uint32_t number;
@@ -260,9 +249,8 @@ static void test_owner_link_line_out_of_bounds_is_invalid(void **state)
     ends_free(ends);
 }
 
-static void test_owner_link_answer_without_its_last_line_is_invalid(void **state)
+TEST(test_owner_link_answer_without_its_last_line_is_invalid)
 {
-    (void)state;
     static const char *const wrong[] = {"",           "ok",       "version 1\n",
                                         "ok\nmore\n", "error \n", "not ok\n"};
     struct ends *ends = ends_up(SIZE_MAX);
@@ -276,9 +264,8 @@ static void test_owner_link_answer_without_its_last_line_is_invalid(void **state
 }
 
 /* A terminal acts on some bytes. None of them reaches the owner's. */
-static void test_owner_link_unprintable_bytes_leave_as_question_marks(void **state)
+TEST(test_owner_link_unprintable_bytes_leave_as_question_marks)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     uint32_t number = ask(ends, "status");
     settle(ends, SIZE_MAX);
@@ -302,44 +289,39 @@ static void check_never_up(struct ends *ends)
     ends_free(ends);
 }
 
-static void test_owner_link_strange_owner_is_refused(void **state)
+TEST(test_owner_link_strange_owner_is_refused)
 {
-    (void)state;
     struct ends *ends = ends_make();
     const uint8_t seed[32] = "a stranger";
     identity_from_seed(&ends->owner.identity, seed);
     check_never_up(ends);
 }
 
-static void test_owner_link_strange_node_is_refused(void **state)
+TEST(test_owner_link_strange_node_is_refused)
 {
-    (void)state;
     struct ends *ends = ends_make();
     const uint8_t seed[32] = "a stranger";
     identity_from_seed(&ends->node.identity, seed);
     check_never_up(ends);
 }
 
-static void test_owner_link_of_another_cluster_is_refused(void **state)
+TEST(test_owner_link_of_another_cluster_is_refused)
 {
-    (void)state;
     struct ends *ends = ends_make();
     ends->owner.config.cluster_id[0]++;
     check_never_up(ends);
 }
 
-static void test_owner_link_to_another_node_is_refused(void **state)
+TEST(test_owner_link_to_another_node_is_refused)
 {
-    (void)state;
     struct ends *ends = ends_make();
     ends->owner.config.node++;
     check_never_up(ends);
 }
 
 /* What was recorded of one connection leads nowhere in the next. */
-static void test_owner_link_replayed_connection_is_refused(void **state)
+TEST(test_owner_link_replayed_connection_is_refused)
 {
-    (void)state;
     struct ends *ends = ends_make();
     uint8_t *recorded = malloc(1024);
     size_t filled = 0;
@@ -367,9 +349,8 @@ static void test_owner_link_replayed_connection_is_refused(void **state)
     ends_free(ends);
 }
 
-static void test_owner_link_garbage_ends_it(void **state)
+TEST(test_owner_link_garbage_ends_it)
 {
-    (void)state;
     struct ends *ends = ends_up(SIZE_MAX);
     static const uint8_t garbage[600] = "GET / HTTP/1.1\r\n";
     feed(&ends->node, garbage, sizeof garbage);
@@ -452,9 +433,8 @@ static void check_lie_to_node(const char *text, size_t bytes, unsigned times, si
     ends_free(ends);
 }
 
-static void test_owner_link_broken_rules_of_an_owner_end_it(void **state)
+TEST(test_owner_link_broken_rules_of_an_owner_end_it)
 {
-    (void)state;
     check_lie_to_node("status", 6, OWNER_REQUESTS_MAX + 1, 0, false, STATUS_FULL);
     check_lie_to_node("status", 6, 2, 0, true, STATUS_INVALID);
     check_lie_to_node("status", 6, 1, 1, false, STATUS_INVALID);
@@ -491,9 +471,8 @@ static void check_lie_to_owner(const char *text, size_t bytes, uint32_t number, 
     ends_free(ends);
 }
 
-static void test_owner_link_broken_rules_of_a_node_end_it(void **state)
+TEST(test_owner_link_broken_rules_of_a_node_end_it)
 {
-    (void)state;
     char *long_text = malloc(8000);
     memset(long_text, 'a', 8000);
     check_lie_to_owner("ok\n", 3, 1, 0, 1);          /* nobody asked */
@@ -507,23 +486,5 @@ static void test_owner_link_broken_rules_of_a_node_end_it(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_owner_link_request_is_answered),
-        cmocka_unit_test(test_owner_link_cut_into_bytes_gives_the_same),
-        cmocka_unit_test(test_owner_link_answers_may_come_in_another_order),
-        cmocka_unit_test(test_owner_link_all_at_their_bounds_arrive),
-        cmocka_unit_test(test_owner_link_works_again_after_it_was_closed),
-        cmocka_unit_test(test_owner_link_line_out_of_bounds_is_invalid),
-        cmocka_unit_test(test_owner_link_answer_without_its_last_line_is_invalid),
-        cmocka_unit_test(test_owner_link_unprintable_bytes_leave_as_question_marks),
-        cmocka_unit_test(test_owner_link_strange_owner_is_refused),
-        cmocka_unit_test(test_owner_link_strange_node_is_refused),
-        cmocka_unit_test(test_owner_link_of_another_cluster_is_refused),
-        cmocka_unit_test(test_owner_link_to_another_node_is_refused),
-        cmocka_unit_test(test_owner_link_replayed_connection_is_refused),
-        cmocka_unit_test(test_owner_link_garbage_ends_it),
-        cmocka_unit_test(test_owner_link_broken_rules_of_an_owner_end_it),
-        cmocka_unit_test(test_owner_link_broken_rules_of_a_node_end_it),
-    };
-    return cmocka_run_group_tests(tests, test_crypto_set_up, NULL);
+    return tests_run(test_crypto_set_up, NULL);
 }

@@ -1,14 +1,9 @@
 /* The portable server, and binary data on its links. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/owner_rig.h"
+#include "tests/unit/support/test.h"
 
 #define MS_NS UINT64_C(1000000)
 enum { HOME = 1, ELSEWHERE = 2, WITHIN_MS = 700 };
@@ -75,9 +70,8 @@ static void pass_ms(uint64_t ms)
 
 /* --- Data --- */
 
-static void test_owner_server_data_of_any_size_arrives_in_both_directions(void **state)
+TEST(test_owner_server_data_of_any_size_arrives_in_both_directions, set_up)
 {
-    (void)state;
     static const size_t sizes[] = {0, 1, 8182, 8183, 8184, 2 * 8183, OWNER_DATA_BYTES_MAX};
     struct rig_client *client = log_in(RIG_OWNER);
     client->window = 1460;
@@ -93,9 +87,8 @@ static void test_owner_server_data_of_any_size_arrives_in_both_directions(void *
     assert_int_equal(try_ask(client, "echo", sizeof pattern, false), STATUS_INVALID);
 }
 
-static void test_owner_server_data_is_encrypted_and_authenticated(void **state)
+TEST(test_owner_server_data_is_encrypted_and_authenticated, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER);
     size_t bytes;
     assert_int_equal(try_ask(client, "put", OWNER_DATA_BYTES_MAX, false), STATUS_OK);
@@ -108,9 +101,8 @@ static void test_owner_server_data_is_encrypted_and_authenticated(void **state)
     assert_int_equal(accepted, 0);
 }
 
-static void test_owner_server_unwanted_reply_data_becomes_an_error(void **state)
+TEST(test_owner_server_unwanted_reply_data_becomes_an_error, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER);
     mode = DEFERS;
     ask(client, "status", 0, false);
@@ -118,9 +110,8 @@ static void test_owner_server_unwanted_reply_data_becomes_an_error(void **state)
     assert_memory_equal(client->reply.text, "error INVALID", 13);
 }
 
-static void test_owner_server_oversized_data_closes_the_connection(void **state)
+TEST(test_owner_server_oversized_data_closes_the_connection, set_up)
 {
-    (void)state;
     static const uint8_t message[CHANNEL_HEADER_BYTES_MAX];
     struct rig_client *client = log_in(RIG_MONITOR);
     for (unsigned at = 0; at <= OWNER_DATA_BYTES_MAX / sizeof message; at++) {
@@ -131,9 +122,8 @@ static void test_owner_server_oversized_data_closes_the_connection(void **state)
     assert_false(client->open);
 }
 
-static void test_owner_server_monitor_cannot_read_the_disk_or_upload(void **state)
+TEST(test_owner_server_monitor_cannot_read_the_disk_or_upload, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_MONITOR);
     ask(client, "agent disk 0 4096", 0, true);
     ask(client, "status", 1, false);
@@ -145,9 +135,8 @@ static void test_owner_server_monitor_cannot_read_the_disk_or_upload(void **stat
 
 /* --- Back-pressure --- */
 
-static void test_owner_server_declined_request_blocks_only_its_connection(void **state)
+TEST(test_owner_server_declined_request_blocks_only_its_connection, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER), *other = log_in(RIG_MONITOR);
     mode = DECLINES;
     ask(client, "first", 100, false);
@@ -163,9 +152,8 @@ static void test_owner_server_declined_request_blocks_only_its_connection(void *
     assert_int_equal(last.data_bytes, 200);
 }
 
-static void test_owner_server_declined_request_does_not_run_after_its_timeout(void **state)
+TEST(test_owner_server_declined_request_does_not_run_after_its_timeout, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER);
     mode = DECLINES;
     ask(client, "agent kill", 0, false);
@@ -175,9 +163,8 @@ static void test_owner_server_declined_request_does_not_run_after_its_timeout(vo
     assert_int_equal(accepted, 0);
 }
 
-static void test_owner_server_slow_reader_loses_no_reply(void **state)
+TEST(test_owner_server_slow_reader_loses_no_reply, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER);
     client->window = 0;
     for (unsigned at = 0; at < OWNER_REQUESTS_MAX; at++) {
@@ -190,9 +177,8 @@ static void test_owner_server_slow_reader_loses_no_reply(void **state)
     assert_int_equal(client->replies, OWNER_REQUESTS_MAX);
 }
 
-static void test_owner_server_poll_is_bounded_and_fair(void **state)
+TEST(test_owner_server_poll_is_bounded_and_fair, set_up)
 {
-    (void)state;
     struct rig_client *bulk = log_in(RIG_OWNER), *other = log_in(RIG_OWNER);
     assert_int_equal(try_ask(bulk, "put", OWNER_DATA_BYTES_MAX, false), STATUS_OK);
     assert_int_equal(try_ask(other, "status", 0, false), STATUS_OK);
@@ -207,9 +193,8 @@ static void test_owner_server_poll_is_bounded_and_fair(void **state)
 
 /* --- Slots --- */
 
-static void test_owner_server_late_reply_does_not_reach_the_next_connection(void **state)
+TEST(test_owner_server_late_reply_does_not_reach_the_next_connection, set_up)
 {
-    (void)state;
     struct rig_client *client = log_in(RIG_OWNER);
     mode = DEFERS;
     ask(client, "status", 0, false);
@@ -224,9 +209,8 @@ static void test_owner_server_late_reply_does_not_reach_the_next_connection(void
     assert_int_equal(client->replies, 0);
 }
 
-static void test_owner_server_connections_time_out_unless_a_request_is_pending(void **state)
+TEST(test_owner_server_connections_time_out_unless_a_request_is_pending, set_up)
 {
-    (void)state;
     struct rig_client *idle = log_in(RIG_OWNER), *waiting = log_in(RIG_OWNER);
     struct rig_client *stranger = rig_connect(RIG_STRANGER, ELSEWHERE);
     mode = DEFERS;
@@ -242,9 +226,8 @@ static void test_owner_server_connections_time_out_unless_a_request_is_pending(v
     assert_true(waiting->open);
 }
 
-static void test_owner_server_new_owner_evicts_the_longest_idle_owner(void **state)
+TEST(test_owner_server_new_owner_evicts_the_longest_idle_owner, set_up)
 {
-    (void)state;
     struct rig_client *monitor = log_in(RIG_MONITOR);
     struct rig_client *busy = log_in(RIG_OWNER), *idle = log_in(RIG_OWNER);
     pass_ms(1);
@@ -278,9 +261,8 @@ static void check_login_during_flood(unsigned step)
     assert_int_equal(client->replies, 1);
 }
 
-static void test_owner_server_poll_does_one_handshake(void **state)
+TEST(test_owner_server_poll_does_one_handshake, set_up)
 {
-    (void)state;
     for (unsigned at = 0; at < RIG_STRANGERS; at++) {
         (void)rig_connect(RIG_STRANGER, at);
     }
@@ -290,24 +272,21 @@ static void test_owner_server_poll_does_one_handshake(void **state)
     }
 }
 
-static void test_owner_server_flood_is_rate_limited(void **state)
+TEST(test_owner_server_flood_is_rate_limited, set_up)
 {
-    (void)state;
     const unsigned limit = OWNER_SERVER_HANDSHAKE_BURST + 2 * OWNER_SERVER_HANDSHAKES_PER_SECOND;
     pass_ms(3600000); /* idle time earns no more than the burst */
     flood(2000, 1);
     assert_in_range(rig.handshakes, limit - 1, limit);
 }
 
-static void test_owner_server_flood_from_one_address_admits_the_owner(void **state)
+TEST(test_owner_server_flood_from_one_address_admits_the_owner, set_up)
 {
-    (void)state;
     check_login_during_flood(0);
 }
 
-static void test_owner_server_flood_from_many_addresses_admits_a_known_owner(void **state)
+TEST(test_owner_server_flood_from_many_addresses_admits_a_known_owner, set_up)
 {
-    (void)state;
     log_in(RIG_OWNER)->hung_up = true;
     check_login_during_flood(1);
 }
@@ -320,9 +299,8 @@ static bool is_served(struct rig_client *client, const char *line, size_t bytes)
     return accepted > before;
 }
 
-static void test_owner_server_revoked_key_loses_its_connections(void **state)
+TEST(test_owner_server_revoked_key_loses_its_connections, set_up)
 {
-    (void)state;
     struct owner_keys keys = {.count = 2};
     memcpy(keys.of[0], rig.keys[RIG_STRANGER].public_key, IDENTITY_PUBLIC_BYTES);
     memcpy(keys.of[1], rig.keys[RIG_OWNER].public_key, IDENTITY_PUBLIC_BYTES);
@@ -339,9 +317,8 @@ static void test_owner_server_revoked_key_loses_its_connections(void **state)
     assert_false(owner_link_is_up(revoked->link));
 }
 
-static void test_owner_server_guest_gets_one_small_request_about_rosters(void **state)
+TEST(test_owner_server_guest_gets_one_small_request_about_rosters, set_up)
 {
-    (void)state;
     assert_false(is_served(log_in(RIG_GUEST), "status", 0));
     assert_false(is_served(log_in(RIG_GUEST), "agent roster keep", 16384));
     struct rig_client *guest = log_in(RIG_GUEST);
@@ -355,9 +332,8 @@ static void test_owner_server_guest_gets_one_small_request_about_rosters(void **
     rig.keys[RIG_STRANGER] = stranger;
 }
 
-static void test_owner_server_guests_expire_and_evict_no_owner(void **state)
+TEST(test_owner_server_guests_expire_and_evict_no_owner, set_up)
 {
-    (void)state;
     struct rig_client *owner = log_in(RIG_OWNER), *guest = NULL;
     for (unsigned count = 0; count < RIG_CLIENTS; count++) {
         guest = log_in(RIG_GUEST);
@@ -369,33 +345,5 @@ static void test_owner_server_guests_expire_and_evict_no_owner(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_owner_server_revoked_key_loses_its_connections, set_up),
-        cmocka_unit_test_setup(test_owner_server_guest_gets_one_small_request_about_rosters,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_guests_expire_and_evict_no_owner, set_up),
-        cmocka_unit_test_setup(test_owner_server_data_of_any_size_arrives_in_both_directions,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_data_is_encrypted_and_authenticated, set_up),
-        cmocka_unit_test_setup(test_owner_server_unwanted_reply_data_becomes_an_error, set_up),
-        cmocka_unit_test_setup(test_owner_server_oversized_data_closes_the_connection, set_up),
-        cmocka_unit_test_setup(test_owner_server_monitor_cannot_read_the_disk_or_upload, set_up),
-        cmocka_unit_test_setup(test_owner_server_declined_request_blocks_only_its_connection,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_declined_request_does_not_run_after_its_timeout,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_slow_reader_loses_no_reply, set_up),
-        cmocka_unit_test_setup(test_owner_server_poll_is_bounded_and_fair, set_up),
-        cmocka_unit_test_setup(test_owner_server_late_reply_does_not_reach_the_next_connection,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_connections_time_out_unless_a_request_is_pending,
-                               set_up),
-        cmocka_unit_test_setup(test_owner_server_new_owner_evicts_the_longest_idle_owner, set_up),
-        cmocka_unit_test_setup(test_owner_server_poll_does_one_handshake, set_up),
-        cmocka_unit_test_setup(test_owner_server_flood_is_rate_limited, set_up),
-        cmocka_unit_test_setup(test_owner_server_flood_from_one_address_admits_the_owner, set_up),
-        cmocka_unit_test_setup(test_owner_server_flood_from_many_addresses_admits_a_known_owner,
-                               set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* What firmware tells of power and time (drivers/acpi.c): found if it is whole, never believed if
  * it is not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/acpi.c"
 #include "tests/unit/support/fake_acpi.h"
+#include "tests/unit/support/test.h"
 
 static struct acpi_power power;
 
@@ -26,9 +21,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static void test_acpi_whole_tables_tell_timer_button_and_end(void **state)
+TEST(test_acpi_whole_tables_tell_timer_button_and_end, set_up)
 {
-    (void)state;
     assert_true(acpi_read(fake_acpi_root(), &power));
     assert_int_equal(power.timer, FAKE_ACPI_TIMER);
     assert_int_equal(power.events[0], FAKE_ACPI_EVENTS);
@@ -39,26 +33,23 @@ static void test_acpi_whole_tables_tell_timer_button_and_end(void **state)
     assert_int_equal(power.end[1], 1);
 }
 
-static void test_acpi_old_root_without_the_second_list_does(void **state)
+TEST(test_acpi_old_root_without_the_second_list_does, set_up)
 {
-    (void)state;
     fake_acpi_make_old();
     assert_true(acpi_read(fake_acpi_root(), &power));
     assert_int_equal(power.timer, FAKE_ACPI_TIMER);
 }
 
-static void test_acpi_no_root_is_said(void **state)
+TEST(test_acpi_no_root_is_said, set_up)
 {
-    (void)state;
     const uint8_t none[ACPI_ROOT_BYTES] = {0};
     assert_false(acpi_read(none, &power));
     assert_int_equal(power.timer, 0);
 }
 
 /* Whatever byte of root or tables is wrong: a checksum is, too. */
-static void test_acpi_any_altered_byte_is_found(void **state)
+TEST(test_acpi_any_altered_byte_is_found, set_up)
 {
-    (void)state;
     for (size_t at = 0; at < fake_acpi_bytes(); at++) {
         fake_acpi_memory[at] ^= 1;
         if (acpi_read(fake_acpi_root(), &power)) {
@@ -72,18 +63,16 @@ static void test_acpi_any_altered_byte_is_found(void **state)
     }
 }
 
-static void test_acpi_table_longer_than_memory_is_refused(void **state)
+TEST(test_acpi_table_longer_than_memory_is_refused, set_up)
 {
-    (void)state;
     fake_acpi_set_fixed_length(ACPI_TABLE_BYTES_MAX + 1);
     assert_false(acpi_read(fake_acpi_root(), &power));
     fake_acpi_set_fixed_length(HEADER_BYTES - 1);
     assert_false(acpi_read(fake_acpi_root(), &power));
 }
 
-static void test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length(void **state)
+TEST(test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length, set_up)
 {
-    (void)state;
     struct acpi_iommu iommus[3] = {0};
     assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 1), 1);
     assert_int_equal(acpi_list_iommus(fake_acpi_root(), iommus, 3), 2);
@@ -97,13 +86,5 @@ static void test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length(void **stat
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_acpi_lists_iommus_up_to_a_block_with_a_wrong_length, set_up),
-        cmocka_unit_test_setup(test_acpi_whole_tables_tell_timer_button_and_end, set_up),
-        cmocka_unit_test_setup(test_acpi_old_root_without_the_second_list_does, set_up),
-        cmocka_unit_test_setup(test_acpi_no_root_is_said, set_up),
-        cmocka_unit_test_setup(test_acpi_any_altered_byte_is_found, set_up),
-        cmocka_unit_test_setup(test_acpi_table_longer_than_memory_is_refused, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

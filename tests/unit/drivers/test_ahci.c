@@ -1,20 +1,15 @@
 /* VERIFY: the driver of SATA disks (drivers/disk/ahci.c) gives the disk one command after the
  * other, and tells what became of each. The test is the controller, with a disk of 1 MiB at its
  * second port. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/disk/disk.h"
 
 #include "drivers/disk/ahci.c"         /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "drivers/disk/ahci_handoff.c" /* NOLINT(bugprone-suspicious-include): likewise */
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 enum {
     DISK_BYTES = 1 << 20,
@@ -225,17 +220,15 @@ static void assert_moves_whole_requests(void)
     assert_memory_equal(back, buffer, sizeof back);
 }
 
-static void test_ahci_moves_whole_requests_with_small_and_large_sectors(void **state)
+TEST(test_ahci_moves_whole_requests_with_small_and_large_sectors, begin)
 {
-    (void)state;
     assert_moves_whole_requests();
     assert_int_equal(begin_with(4096, IDENTITY_48_BIT_AND_FLUSH), STATUS_OK);
     assert_moves_whole_requests();
 }
 
-static void test_ahci_gives_the_disk_one_command_at_a_time(void **state)
+TEST(test_ahci_gives_the_disk_one_command_at_a_time, begin)
 {
-    (void)state;
     struct block_request requests[5];
     for (unsigned i = 0; i < 5; i++) {
         requests[i] = a_write(i * 4096ull, 4096);
@@ -247,23 +240,20 @@ static void test_ahci_gives_the_disk_one_command_at_a_time(void **state)
     }
 }
 
-static void test_ahci_durable_write_ends_with_a_flush(void **state)
+TEST(test_ahci_durable_write_ends_with_a_flush, begin)
 {
-    (void)state;
     assert_int_equal(disk_write(0, buffer, 4096), STATUS_OK);
     assert_int_equal(controller.flushes, 1);
 }
 
-static void test_ahci_disk_without_a_flush_is_refused(void **state)
+TEST(test_ahci_disk_without_a_flush_is_refused, begin)
 {
-    (void)state;
     assert_int_equal(begin_with(512, 1 << 10), STATUS_UNSUPPORTED);
     assert_non_null(strstr(fake_board.log, "no command to flush"));
 }
 
-static void test_ahci_failure_is_that_request_s_alone(void **state)
+TEST(test_ahci_failure_is_that_request_s_alone, begin)
 {
-    (void)state;
     controller.fails = true;
     struct block_request request = a_write(0, 4096);
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -274,9 +264,8 @@ static void test_ahci_failure_is_that_request_s_alone(void **state)
     assert_int_equal(disk_read(0, buffer, 4096), STATUS_OK);
 }
 
-static void test_ahci_disk_that_stays_busy_behind_a_failure_restarts_the_node(void **state)
+TEST(test_ahci_disk_that_stays_busy_behind_a_failure_restarts_the_node, begin)
 {
-    (void)state;
     static struct block_request request; /* the driver keeps it */
     request = a_write(0, 4096);
     controller.fails = true;
@@ -290,9 +279,8 @@ static void test_ahci_disk_that_stays_busy_behind_a_failure_restarts_the_node(vo
     assert_int_equal(done_count, 0);
 }
 
-static void test_ahci_disk_that_was_pulled_is_given_up(void **state)
+TEST(test_ahci_disk_that_was_pulled_is_given_up, begin)
 {
-    (void)state;
     struct block_request requests[] = {a_write(0, 4096), a_write(4096, 4096)};
     controller.silent = true;
     assert_int_equal(disk_submit(&requests[0]), STATUS_OK);
@@ -306,9 +294,8 @@ static void test_ahci_disk_that_was_pulled_is_given_up(void **state)
     assert_false(fake_board.enabled);
 }
 
-static void test_ahci_node_goes_on_when_the_disk_has_a_pause(void **state)
+TEST(test_ahci_node_goes_on_when_the_disk_has_a_pause, begin)
 {
-    (void)state;
     assert_int_equal(disk_write(0, buffer, 4096), STATUS_OK);
     if (setjmp(fake_board_restarted) != 0) {
         fail_msg("the node restarts");
@@ -318,16 +305,14 @@ static void test_ahci_node_goes_on_when_the_disk_has_a_pause(void **state)
     assert_int_equal(disk_write(0, buffer, 4096), STATUS_OK);
 }
 
-static void test_ahci_unused_port_is_stopped(void **state)
+TEST(test_ahci_unused_port_is_stopped, begin)
 {
-    (void)state;
     assert_false(*port_register(PORT_BYTES + PORT_CONTROL) &
                  (PORT_CONTROL_START | PORT_CONTROL_RECEIVE));
 }
 
-static void test_ahci_shutdown_follows_pending_writes_and_a_flush(void **state)
+TEST(test_ahci_shutdown_follows_pending_writes_and_a_flush, begin)
 {
-    (void)state;
     static struct block_request request; /* the driver keeps it */
     request = a_write(0, 4096);
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -336,9 +321,8 @@ static void test_ahci_shutdown_follows_pending_writes_and_a_flush(void **state)
     assert_int_equal(controller.last_command, 0xe0);
 }
 
-static void test_ahci_lost_command_restarts_the_node_but_a_pause_does_not(void **state)
+TEST(test_ahci_lost_command_restarts_the_node_but_a_pause_does_not, begin)
 {
-    (void)state;
     static struct block_request request;
     static volatile unsigned seconds;
     request = a_write(0, 4096);
@@ -356,9 +340,8 @@ static void test_ahci_lost_command_restarts_the_node_but_a_pause_does_not(void *
     assert_int_equal(done_count, 0);
 }
 
-static void test_ahci_reports_smart_and_works_without_it(void **state)
+TEST(test_ahci_reports_smart_and_works_without_it, begin)
 {
-    (void)state;
     static const uint16_t verdicts[] = {
         [DISK_HEALTH_GOOD] = 0xc24f, [DISK_HEALTH_FAILING] = 0x2cf4};
     for (unsigned health = DISK_HEALTH_UNKNOWN; health <= DISK_HEALTH_FAILING; health++) {
@@ -372,9 +355,8 @@ static void test_ahci_reports_smart_and_works_without_it(void **state)
     }
 }
 
-static void test_ahci_handoff_waits_once_for_busy_firmware(void **state)
+TEST(test_ahci_handoff_waits_once_for_busy_firmware, begin)
 {
-    (void)state;
     fake_board.registers[0x24 / 4] = 1;
     fake_board.registers[0x28 / 4] = 0x10;
     const uint64_t before_ns = fake_board.now_ns;
@@ -387,22 +369,5 @@ static void test_ahci_handoff_waits_once_for_busy_firmware(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_ahci_reports_smart_and_works_without_it, begin),
-        cmocka_unit_test_setup(test_ahci_handoff_waits_once_for_busy_firmware, begin),
-        cmocka_unit_test_setup(test_ahci_unused_port_is_stopped, begin),
-        cmocka_unit_test_setup(test_ahci_shutdown_follows_pending_writes_and_a_flush, begin),
-        cmocka_unit_test_setup(test_ahci_lost_command_restarts_the_node_but_a_pause_does_not,
-                               begin),
-        cmocka_unit_test_setup(test_ahci_moves_whole_requests_with_small_and_large_sectors, begin),
-        cmocka_unit_test_setup(test_ahci_gives_the_disk_one_command_at_a_time, begin),
-        cmocka_unit_test_setup(test_ahci_durable_write_ends_with_a_flush, begin),
-        cmocka_unit_test_setup(test_ahci_disk_without_a_flush_is_refused, begin),
-        cmocka_unit_test_setup(test_ahci_failure_is_that_request_s_alone, begin),
-        cmocka_unit_test_setup(test_ahci_disk_that_stays_busy_behind_a_failure_restarts_the_node,
-                               begin),
-        cmocka_unit_test_setup(test_ahci_disk_that_was_pulled_is_given_up, begin),
-        cmocka_unit_test_setup(test_ahci_node_goes_on_when_the_disk_has_a_pause, begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

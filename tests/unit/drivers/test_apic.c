@@ -1,15 +1,10 @@
 /* The processor's interrupt controller (drivers/apic.c) works, however firmware hands the processor
  * over. The test is the processor: it allows the changes of mode that the Intel SDM allows (volume 3,
  * "x2APIC State Transitions"). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "drivers/processor.h"
+#include "tests/unit/support/test.h"
 
 static uint64_t processor_read(uint32_t number);
 static void processor_write(uint32_t number, uint64_t value);
@@ -108,25 +103,22 @@ static bool is_enabled(void)
     return mode == MODE_USUAL && spurious == (0x100 | 255);
 }
 
-static void test_apic_works_in_the_usual_mode(void **state)
+TEST(test_apic_works_in_the_usual_mode)
 {
-    (void)state;
     hand_over(MODE_USUAL, false);
     apic_start();
     assert_true(is_enabled());
 }
 
-static void test_apic_handed_over_in_x2apic_mode_works(void **state)
+TEST(test_apic_handed_over_in_x2apic_mode_works)
 {
-    (void)state;
     hand_over(MODE_X2, false);
     apic_start();
     assert_true(is_enabled());
 }
 
-static void test_apic_that_is_locked_in_x2apic_mode_uses_msrs(void **state)
+TEST(test_apic_that_is_locked_in_x2apic_mode_uses_msrs)
 {
-    (void)state;
     hand_over(MODE_X2, true);
     apic_start();
     apic_timer_arm(1234);
@@ -136,9 +128,8 @@ static void test_apic_that_is_locked_in_x2apic_mode_uses_msrs(void **state)
     assert_int_equal(apic_message_address(), 0xfee06000);
 }
 
-static void test_apic_id_above_254_is_never_a_destination(void **state)
+TEST(test_apic_id_above_254_is_never_a_destination)
 {
-    (void)state;
     static const uint8_t untouched[IO_BYTES];
     for (uint64_t id = 255; id <= 256; id++) {
         hand_over(MODE_X2, false);
@@ -152,11 +143,5 @@ static void test_apic_id_above_254_is_never_a_destination(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_apic_works_in_the_usual_mode),
-        cmocka_unit_test(test_apic_handed_over_in_x2apic_mode_works),
-        cmocka_unit_test(test_apic_that_is_locked_in_x2apic_mode_uses_msrs),
-        cmocka_unit_test(test_apic_id_above_254_is_never_a_destination),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* Which NIC drivers/nic/card.c uses while links come and go, and what becomes of frames. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/limits.h"
 #include "drivers/nic/card.h"
 #include "drivers/nic/card_kind.h"
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 enum { NICS = 3, ROUND_MS = NICS * (CARD_SEARCH_MS + 2 * CARD_CHECK_MS) };
 
@@ -88,17 +83,15 @@ static void run(unsigned duration_ms, bool awaits_peers)
     }
 }
 
-static void test_card_first_with_a_link_is_chosen_at_boot(void **state)
+TEST(test_card_first_with_a_link_is_chosen_at_boot, set_up)
 {
-    (void)state;
     links[1] = links[2] = true;
     assert_int_equal(card_start(unknown), STATUS_OK);
     assert_int_equal(started, 1);
 }
 
-static void test_card_late_link_is_found_and_then_kept(void **state)
+TEST(test_card_late_link_is_found_and_then_kept, set_up)
 {
-    (void)state;
     assert_int_equal(card_start(unknown), STATUS_OK);
     assert_int_equal(card_mtu(), 1500);
     run(2 * ROUND_MS, false);
@@ -111,9 +104,8 @@ static void test_card_late_link_is_found_and_then_kept(void **state)
     assert_int_equal(started, 1);
 }
 
-static void test_card_without_peers_returns_to_the_first_with_a_link_and_the_mtu(void **state)
+TEST(test_card_without_peers_returns_to_the_first_with_a_link_and_the_mtu, set_up)
 {
-    (void)state;
     links[2] = true;
     assert_int_equal(card_start(unknown), STATUS_OK);
     links[1] = true;
@@ -126,9 +118,8 @@ static void test_card_without_peers_returns_to_the_first_with_a_link_and_the_mtu
     assert_int_equal(starts, 0);
 }
 
-static void test_card_that_is_named_is_kept_without_a_link(void **state)
+TEST(test_card_that_is_named_is_kept_without_a_link, set_up)
 {
-    (void)state;
     links[0] = true;
     assert_int_equal(card_start((const uint8_t[]){1, 1, 1, 1, 1, 1}), STATUS_OK);
     run(CARD_PEERS_MS, true);
@@ -136,9 +127,8 @@ static void test_card_that_is_named_is_kept_without_a_link(void **state)
     assert_int_equal(starts, 0);
 }
 
-static void test_card_without_a_link_keeps_no_frames_and_a_bounce_is_no_loss(void **state)
+TEST(test_card_without_a_link_keeps_no_frames_and_a_bounce_is_no_loss, set_up)
 {
-    (void)state;
     links[0] = true;
     assert_int_equal(card_start(unknown), STATUS_OK);
     run(NET_RESET_MS, false);
@@ -155,14 +145,5 @@ static void test_card_without_a_link_keeps_no_frames_and_a_bounce_is_no_loss(voi
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_card_first_with_a_link_is_chosen_at_boot, set_up),
-        cmocka_unit_test_setup(test_card_late_link_is_found_and_then_kept, set_up),
-        cmocka_unit_test_setup(test_card_without_peers_returns_to_the_first_with_a_link_and_the_mtu,
-                               set_up),
-        cmocka_unit_test_setup(test_card_that_is_named_is_kept_without_a_link, set_up),
-        cmocka_unit_test_setup(test_card_without_a_link_keeps_no_frames_and_a_bounce_is_no_loss,
-                               set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

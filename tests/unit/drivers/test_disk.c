@@ -2,20 +2,15 @@
  * one, else a blank one, and never one with data of others. And the order of requests where a disk
  * takes few at a time, and what becomes of reads while it does not answer. The disks are the test's
  * own kind. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/disk/disk.h"
 #include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"
 #include "include/disk_format.h"
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 enum {
     DISKS = 3,
@@ -158,32 +153,28 @@ static void assert_chosen(unsigned disk)
     }
 }
 
-static void test_disk_of_the_node_is_chosen(void **state)
+TEST(test_disk_of_the_node_is_chosen, begin)
 {
-    (void)state;
     lay_superblock(&disks[1], 0, "this cluster", 1);
     lay_superblock(&disks[2], 1, "this cluster", 2); /* its first superblock is torn */
     assert_chosen(2);
 }
 
-static void test_disk_that_is_blank_is_chosen_before_one_of_another_cluster(void **state)
+TEST(test_disk_that_is_blank_is_chosen_before_one_of_another_cluster, begin)
 {
-    (void)state;
     lay_superblock(&disks[0], 0, "another", 2);
     lay_partition_table(&disks[1]);
     assert_chosen(2);
 }
 
-static void test_disk_that_is_blank_and_too_small_is_not_chosen(void **state)
+TEST(test_disk_that_is_blank_and_too_small_is_not_chosen, begin)
 {
-    (void)state;
     disks[0].bytes = 32 * MIB;
     assert_chosen(1);
 }
 
-static void test_disk_whose_front_is_damaged_is_the_node_s_by_its_log(void **state)
+TEST(test_disk_whose_front_is_damaged_is_the_node_s_by_its_log, begin)
 {
-    (void)state;
     disk_count = 2;
     lay_partition_table(&disks[0]);
     memset(disks[1].front, 0x5a, 4 * DISK_BLOCK_BYTES);
@@ -202,9 +193,8 @@ static void assert_refused(void)
     assert_false(disks[0].written);
 }
 
-static void test_disk_with_anything_of_others_is_never_taken(void **state)
+TEST(test_disk_with_anything_of_others_is_never_taken, begin)
 {
-    (void)state;
     disk_count = 1;
     lay_partition_table(&disks[0]);
     assert_refused();
@@ -218,9 +208,8 @@ static void test_disk_with_anything_of_others_is_never_taken(void **state)
     assert_refused();
 }
 
-static void test_disk_that_cannot_be_read_is_the_node_s_if_it_is_the_only_one(void **state)
+TEST(test_disk_that_cannot_be_read_is_the_node_s_if_it_is_the_only_one, begin)
 {
-    (void)state;
     disks[0].unreadable = true;
     disk_count = 1;
     assert_chosen(0);
@@ -229,16 +218,14 @@ static void test_disk_that_cannot_be_read_is_the_node_s_if_it_is_the_only_one(vo
     assert_refused();
 }
 
-static void test_disk_none_is_told(void **state)
+TEST(test_disk_none_is_told, begin)
 {
-    (void)state;
     disk_count = 0;
     assert_int_equal(disk_start(&boot), STATUS_NOT_FOUND);
 }
 
-static void test_disk_of_many_terabytes_is_used_in_part(void **state)
+TEST(test_disk_of_many_terabytes_is_used_in_part, begin)
 {
-    (void)state;
     disk_count = 1;
     disks[0].bytes = 20ull << 40;
     assert_chosen(0);
@@ -268,9 +255,8 @@ static void go_on(void)
     holds = false;
 }
 
-static void test_disk_that_takes_one_at_a_time_gets_them_in_order(void **state)
+TEST(test_disk_that_takes_one_at_a_time_gets_them_in_order, begin)
 {
-    (void)state;
     static uint8_t block[4096];
     struct block_request requests[BLOCK_REQUESTS_MAX];
     transfers_max = 1;
@@ -332,7 +318,7 @@ static void assert_order(unsigned depth, const char *begins)
     assert_int_equal(disk_submit(&requests[0]), STATUS_INVALID);
 }
 
-static void test_disk_writes_pass_reads_without_starving_them(void **state)
+TEST(test_disk_writes_pass_reads_without_starving_them, begin)
 {
     assert_order(1, "rwwwwrwwwwr");
     begin(state);
@@ -358,9 +344,8 @@ static void begin_silence(void)
     holds = true;
 }
 
-static void test_disk_that_is_silent_keeps_a_fetch_for_milliseconds_only(void **state)
+TEST(test_disk_that_is_silent_keeps_a_fetch_for_milliseconds_only, begin)
 {
-    (void)state;
     uint8_t first;
     begin_silence();
     uint64_t began_ns = fake_board.now_ns;
@@ -375,9 +360,8 @@ static void test_disk_that_is_silent_keeps_a_fetch_for_milliseconds_only(void **
     assert_int_equal(given_count, before);
 }
 
-static void test_disk_fetch_never_gives_what_was_overwritten(void **state)
+TEST(test_disk_fetch_never_gives_what_was_overwritten, begin)
 {
-    (void)state;
     static uint8_t block[4096] = {7};
     uint8_t first;
     begin_silence();
@@ -397,9 +381,8 @@ static void test_disk_fetch_never_gives_what_was_overwritten(void **state)
     assert_int_equal(first, 7);
 }
 
-static void test_disk_has_room_for_others_when_who_fetched_does_not_come_back(void **state)
+TEST(test_disk_has_room_for_others_when_who_fetched_does_not_come_back, begin)
 {
-    (void)state;
     uint8_t first;
     begin_silence();
     for (unsigned i = 0; i < DISK_FETCHES_MAX; i++) {
@@ -414,10 +397,9 @@ static void test_disk_has_room_for_others_when_who_fetched_does_not_come_back(vo
     assert_int_equal(first, 109);
 }
 
-static void test_disk_retry_succeeds_only_when_the_refused_write_does(void **state)
+TEST(test_disk_retry_succeeds_only_when_the_refused_write_does, begin)
 {
     static const uint8_t block[DISK_BLOCK_BYTES];
-    (void)state;
     disk_count = 1;
     assert_int_equal(disk_start(&boot), STATUS_OK);
     assert_int_equal(disk_retry(), STATUS_EMPTY);
@@ -431,24 +413,5 @@ static void test_disk_retry_succeeds_only_when_the_refused_write_does(void **sta
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_disk_retry_succeeds_only_when_the_refused_write_does, begin),
-        cmocka_unit_test_setup(test_disk_writes_pass_reads_without_starving_them, begin),
-        cmocka_unit_test_setup(test_disk_of_the_node_is_chosen, begin),
-        cmocka_unit_test_setup(test_disk_that_is_blank_is_chosen_before_one_of_another_cluster,
-                               begin),
-        cmocka_unit_test_setup(test_disk_that_is_blank_and_too_small_is_not_chosen, begin),
-        cmocka_unit_test_setup(test_disk_whose_front_is_damaged_is_the_node_s_by_its_log, begin),
-        cmocka_unit_test_setup(test_disk_with_anything_of_others_is_never_taken, begin),
-        cmocka_unit_test_setup(test_disk_that_cannot_be_read_is_the_node_s_if_it_is_the_only_one,
-                               begin),
-        cmocka_unit_test_setup(test_disk_none_is_told, begin),
-        cmocka_unit_test_setup(test_disk_of_many_terabytes_is_used_in_part, begin),
-        cmocka_unit_test_setup(test_disk_that_takes_one_at_a_time_gets_them_in_order, begin),
-        cmocka_unit_test_setup(test_disk_that_is_silent_keeps_a_fetch_for_milliseconds_only, begin),
-        cmocka_unit_test_setup(test_disk_fetch_never_gives_what_was_overwritten, begin),
-        cmocka_unit_test_setup(test_disk_has_room_for_others_when_who_fetched_does_not_come_back,
-                               begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,6 @@
 /* Disk selection with a built-in agent: installed disks, labels, the store's bounds, the list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
-
-#include <cmocka.h>
 
 #include "cluster-sim/command/install/media/partition_table.h"
 #include "drivers/disk/disk.h"
@@ -15,6 +9,7 @@
 #include "include/disk_format.h"
 #include "include/hash64.h"
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 #define MIB (1ull << 20)
 #define TAIL_BYTES (DISK_STATE_BYTES + BLOCK)
@@ -169,9 +164,8 @@ static uint64_t place(uint64_t wanted_bytes)
     return disk_bytes();
 }
 
-static void test_select_prefers_its_installed_disk(void **state)
+TEST(test_select_prefers_its_installed_disk, begin)
 {
-    (void)state;
     disk_count = 3;
     format(&disks[0], 2, 512 * MIB);
     install(&disks[1], 1);
@@ -183,7 +177,7 @@ static void test_select_prefers_its_installed_disk(void **state)
     assert_refused(true, STATUS_EXISTS, "test-1 and test-2");
 }
 
-static void test_select_survives_damage_to_one_table_only(void **state)
+TEST(test_select_survives_damage_to_one_table_only, begin)
 {
     for (unsigned variant = 0; variant < 4; variant++) {
         const uint32_t sector = variant < 2 ? 512 : BLOCK;
@@ -200,9 +194,8 @@ static void test_select_survives_damage_to_one_table_only(void **state)
     }
 }
 
-static void test_select_explains_each_refusal(void **state)
+TEST(test_select_explains_each_refusal, begin)
 {
-    (void)state;
     assert_refused(true, STATUS_IO_ERROR, "booted from");
     disks[0].bytes = 32 * MIB;
     assert_refused(false, STATUS_NO_SPACE, "has 32 MiB");
@@ -214,9 +207,8 @@ static void test_select_explains_each_refusal(void **state)
     assert_refused(false, STATUS_NOT_FOUND, "no usable disk");
 }
 
-static void test_label_finds_an_erased_store_but_not_a_reformatted_disk(void **state)
+TEST(test_label_finds_an_erased_store_but_not_a_reformatted_disk, begin)
 {
-    (void)state;
     disk_count = 2;
     format(&disks[1], 2, 512 * MIB);
     assert_selected(1);
@@ -229,9 +221,8 @@ static void test_label_finds_an_erased_store_but_not_a_reformatted_disk(void **s
     assert_selected(0);
 }
 
-static void test_label_is_not_written_into_an_older_store(void **state)
+TEST(test_label_is_not_written_into_an_older_store, begin)
 {
-    (void)state;
     format(&disks[0], 2, disks[0].bytes);
     assert_selected(0);
     assert_int_equal(place(512 * MIB), disks[0].bytes);
@@ -240,7 +231,7 @@ static void test_label_is_not_written_into_an_older_store(void **state)
     assert_int_equal(layout.state.bytes + disks[0].writes, 0);
 }
 
-static void test_state_follows_an_enlarged_disk_through_power_cuts(void **state)
+TEST(test_state_follows_an_enlarged_disk_through_power_cuts, begin)
 {
     static const unsigned cuts[] = {0, 1, 127, 128, 129, 130};
     for (unsigned at = 0; at < sizeof cuts / sizeof cuts[0]; at++) {
@@ -260,9 +251,8 @@ static void test_state_follows_an_enlarged_disk_through_power_cuts(void **state)
     }
 }
 
-static void test_store_leaves_room_and_only_grows(void **state)
+TEST(test_store_leaves_room_and_only_grows, begin)
 {
-    (void)state;
     assert_selected(0);
     assert_int_equal(place(0), layout.data.bytes - disk_staging_bytes(boot.world_memory_bytes));
     format(&disks[0], 2, 600 * MIB);
@@ -294,9 +284,8 @@ static struct block_request make_write(uint64_t offset)
                                   .done = count_done};
 }
 
-static void test_store_confines_the_node(void **state)
+TEST(test_store_confines_the_node, begin)
 {
-    (void)state;
     install(&disks[0], 2);
     assert_selected(0);
     assert_int_equal(disk_write(0, block, BLOCK), STATUS_INVALID);
@@ -314,9 +303,8 @@ static void test_store_confines_the_node(void **state)
     assert_int_equal(block[0], 10);
 }
 
-static void test_raw_requests_are_bounded_and_outlive_the_node(void **state)
+TEST(test_raw_requests_are_bounded_and_outlive_the_node, begin)
 {
-    (void)state;
     assert_selected(0);
     struct block_request raw = make_write(place(512 * MIB)), own = make_write(0);
     for (unsigned at = 0; at <= DISK_RAW_REQUESTS_MAX; at++) {
@@ -331,9 +319,8 @@ static void test_raw_requests_are_bounded_and_outlive_the_node(void **state)
     assert_true(disk_abandon_store());
 }
 
-static void test_raw_flush_does_not_hide_an_error_from_the_node(void **state)
+TEST(test_raw_flush_does_not_hide_an_error_from_the_node, begin)
 {
-    (void)state;
     struct block_request flush = {.operation = BLOCK_FLUSH, .done = count_done};
     assert_selected(0);
     place(0);
@@ -345,9 +332,8 @@ static void test_raw_flush_does_not_hide_an_error_from_the_node(void **state)
     assert_int_equal(disk_retry(), STATUS_OK);
 }
 
-static void test_list_says_what_disks_hold(void **state)
+TEST(test_list_says_what_disks_hold, begin)
 {
-    (void)state;
     static const struct mbr marker = {.code = GPT_UNFINISHED_TEXT};
     struct disk_info list[DISKS];
     disk_count = 3;
@@ -365,9 +351,8 @@ static void test_list_says_what_disks_hold(void **state)
     assert_null(current);
 }
 
-static void test_list_gives_each_disk_a_safe_name_of_its_own(void **state)
+TEST(test_list_gives_each_disk_a_safe_name_of_its_own, begin)
 {
-    (void)state;
     struct disk_info list[DISKS];
     disk_count = 3;
     memset(disks[0].serial, 'x', DISK_NAME_BYTES);
@@ -386,19 +371,5 @@ static void test_list_gives_each_disk_a_safe_name_of_its_own(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_select_prefers_its_installed_disk, begin),
-        cmocka_unit_test_setup(test_select_survives_damage_to_one_table_only, begin),
-        cmocka_unit_test_setup(test_select_explains_each_refusal, begin),
-        cmocka_unit_test_setup(test_label_finds_an_erased_store_but_not_a_reformatted_disk, begin),
-        cmocka_unit_test_setup(test_label_is_not_written_into_an_older_store, begin),
-        cmocka_unit_test_setup(test_state_follows_an_enlarged_disk_through_power_cuts, begin),
-        cmocka_unit_test_setup(test_store_leaves_room_and_only_grows, begin),
-        cmocka_unit_test_setup(test_store_confines_the_node, begin),
-        cmocka_unit_test_setup(test_raw_requests_are_bounded_and_outlive_the_node, begin),
-        cmocka_unit_test_setup(test_raw_flush_does_not_hide_an_error_from_the_node, begin),
-        cmocka_unit_test_setup(test_list_says_what_disks_hold, begin),
-        cmocka_unit_test_setup(test_list_gives_each_disk_a_safe_name_of_its_own, begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* Text on the screen (drivers/display.c): in its place, and nowhere else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/display.c"
+
+#include "tests/unit/support/test.h"
 
 enum { TEXT_COLUMNS = 20, TEXT_ROWS = 3, PICTURE_WIDTH = 40, PICTURE_HEIGHT = 50 };
 
@@ -64,9 +60,8 @@ static void assert_row(unsigned row, const char *text)
     }
 }
 
-static void test_display_lines_go_round_behind_an_empty_one(void **state)
+TEST(test_display_lines_go_round_behind_an_empty_one, set_up)
 {
-    (void)state;
     start_text();
     assert_row(0, "");
     display_line("one", 3);
@@ -78,18 +73,16 @@ static void test_display_lines_go_round_behind_an_empty_one(void **state)
     assert_row(2, "three");
 }
 
-static void test_display_long_line_is_folded(void **state)
+TEST(test_display_long_line_is_folded, set_up)
 {
-    (void)state;
     start_text();
     display_line("abcdefghijklmnopqrstuvwxyz", 26);
     assert_row(0, "abcdefghijklmnopqrst");
     assert_row(1, "uvwxyz");
 }
 
-static void test_display_letters_are_drawn_upright_and_in_their_cell(void **state)
+TEST(test_display_letters_are_drawn_upright_and_in_their_cell, set_up)
 {
-    (void)state;
     start_picture();
     display_line(" L", 2);
     unsigned lit = 0;
@@ -112,9 +105,8 @@ static void test_display_letters_are_drawn_upright_and_in_their_cell(void **stat
     assert_true(right > 0);
 }
 
-static void test_display_mode_that_cannot_be_shows_nothing(void **state)
+TEST(test_display_mode_that_cannot_be_shows_nothing, set_up)
 {
-    (void)state;
     memory = picture;
     display_start(&(struct display_mode){.kind = DISPLAY_PIXELS,
                                          .row_bytes = PICTURE_WIDTH, /* of a quarter of the width */
@@ -126,11 +118,5 @@ static void test_display_mode_that_cannot_be_shows_nothing(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_display_lines_go_round_behind_an_empty_one, set_up),
-        cmocka_unit_test_setup(test_display_long_line_is_folded, set_up),
-        cmocka_unit_test_setup(test_display_letters_are_drawn_upright_and_in_their_cell, set_up),
-        cmocka_unit_test_setup(test_display_mode_that_cannot_be_shows_nothing, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

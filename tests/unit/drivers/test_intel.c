@@ -1,16 +1,11 @@
 /* VERIFY: the driver of Intel's NICs passes frames both ways, does not trust the NIC, and resets it
  * when it stands still. It runs with Intel's libraries, on registers that accept everything: that
  * checks our use of the libraries for each model, but says nothing about real chips. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/nic/intel.c" /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 enum { TAGGED_BYTES = 1518, SECOND = 1000000000 };
 enum { EECD = 0x10, EERD = 0x14, EERD_I225 = 0x12014, MDIC = 0x20, CTRL_RST = 1 << 26 };
@@ -169,9 +164,8 @@ static void send_frame(size_t bytes)
     intel_kind.flush();
 }
 
-static void test_intel_each_model_starts_and_stops(void **state)
+TEST(test_intel_each_model_starts_and_stops)
 {
-    (void)state;
     for (chip = chips; chip < chips + CHIPS; chip++) {
         uint8_t mac[ETHERNET_ADDRESS_BYTES];
         begin();
@@ -186,9 +180,8 @@ static void test_intel_each_model_starts_and_stops(void **state)
     }
 }
 
-static void test_intel_i219_in_ultra_low_power_mode_is_woken(void **state)
+TEST(test_intel_i219_in_ultra_low_power_mode_is_woken)
 {
-    (void)state;
     for (chip = chips; strcmp(chip->name, "I219") == 0; chip++) {
         plug_in(VENDOR_INTEL, chip->device);
         *nic_register(FWSM) |= 1 << 15; /* firmware manages the PHY */
@@ -198,9 +191,8 @@ static void test_intel_i219_in_ultra_low_power_mode_is_woken(void **state)
     }
 }
 
-static void test_intel_other_devices_are_not_claimed(void **state)
+TEST(test_intel_other_devices_are_not_claimed)
 {
-    (void)state;
     static const uint16_t others[][2] = {
         {0x10ec, 0x10d3}, {0x8086, 0x1000}, {0x8086, 0x10ca}, {0x8086, 0x10fb}};
     for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++) {
@@ -209,9 +201,8 @@ static void test_intel_other_devices_are_not_claimed(void **state)
     }
 }
 
-static void test_intel_without_a_phy_is_refused(void **state)
+TEST(test_intel_without_a_phy_is_refused)
 {
-    (void)state;
     for (chip = chips; chip < chips + CHIPS; chip++) {
         plug_in(VENDOR_INTEL, chip->device);
         fake_board.write = NULL;
@@ -221,9 +212,8 @@ static void test_intel_without_a_phy_is_refused(void **state)
     }
 }
 
-static void test_intel_passes_full_tagged_frames_round_the_rings(void **state)
+TEST(test_intel_passes_full_tagged_frames_round_the_rings)
 {
-    (void)state;
     for (chip = chips; chip < chips + CHIPS; chip++) {
         begin();
         for (unsigned i = 1; i <= 3 * NET_FRAMES_MAX; i++) {
@@ -238,9 +228,8 @@ static void test_intel_passes_full_tagged_frames_round_the_rings(void **state)
     }
 }
 
-static void test_intel_pads_short_frames_with_zeros(void **state)
+TEST(test_intel_pads_short_frames_with_zeros)
 {
-    (void)state;
     static const uint8_t zeros[46];
     chip = chips;
     begin();
@@ -249,9 +238,8 @@ static void test_intel_pads_short_frames_with_zeros(void **state)
     assert_memory_equal(fake_board_memory(last_sent.address + 14), zeros, sizeof zeros);
 }
 
-static void test_intel_invalid_frames_are_dropped(void **state)
+TEST(test_intel_invalid_frames_are_dropped)
 {
-    (void)state;
     for (chip = chips; chip < chips + CHIPS; chip++) {
         begin();
         nic_receives(TAGGED_BYTES + 1, DD | EOP, 0);
@@ -264,9 +252,8 @@ static void test_intel_invalid_frames_are_dropped(void **state)
     }
 }
 
-static void test_intel_phy_is_accessed_only_when_the_link_comes_up(void **state)
+TEST(test_intel_phy_is_accessed_only_when_the_link_comes_up)
 {
-    (void)state;
     for (chip = chips; chip < chips + CHIPS; chip++) {
         begin();
         for (unsigned i = 0; i < 4; i++) {
@@ -281,9 +268,8 @@ static void test_intel_phy_is_accessed_only_when_the_link_comes_up(void **state)
     }
 }
 
-static void test_intel_that_sends_nothing_is_flushed_and_reset(void **state)
+TEST(test_intel_that_sends_nothing_is_flushed_and_reset)
 {
-    (void)state;
     chip = chips;
     begin();
     sends = false;
@@ -314,16 +300,14 @@ static void stall_with_status(uint32_t status)
     intel_kind.poll(take_frame);
 }
 
-static void test_intel_without_a_link_waits(void **state)
+TEST(test_intel_without_a_link_waits)
 {
-    (void)state;
     stall_with_status(0);
     assert_int_equal(resets, 0);
 }
 
-static void test_intel_that_is_gone_restarts_the_node(void **state)
+TEST(test_intel_that_is_gone_restarts_the_node)
 {
-    (void)state;
     if (setjmp(fake_board_restarted) == 0) {
         stall_with_status(UINT32_MAX);
         fail();
@@ -333,18 +317,5 @@ static void test_intel_that_is_gone_restarts_the_node(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_intel_each_model_starts_and_stops),
-        cmocka_unit_test(test_intel_i219_in_ultra_low_power_mode_is_woken),
-        cmocka_unit_test(test_intel_other_devices_are_not_claimed),
-        cmocka_unit_test(test_intel_without_a_phy_is_refused),
-        cmocka_unit_test(test_intel_passes_full_tagged_frames_round_the_rings),
-        cmocka_unit_test(test_intel_pads_short_frames_with_zeros),
-        cmocka_unit_test(test_intel_invalid_frames_are_dropped),
-        cmocka_unit_test(test_intel_phy_is_accessed_only_when_the_link_comes_up),
-        cmocka_unit_test(test_intel_that_sends_nothing_is_flushed_and_reset),
-        cmocka_unit_test(test_intel_without_a_link_waits),
-        cmocka_unit_test(test_intel_that_is_gone_restarts_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

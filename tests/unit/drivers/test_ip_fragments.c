@@ -1,14 +1,10 @@
 /* Pieces of packets (drivers/net/ip_fragments.c) fit the wire, and make the packet again. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/ip_fragments.c"
+
+#include "tests/unit/support/test.h"
 
 enum { FRAME_BYTES = 1514, CONTENT = 34, CONTENT_BYTES = FRAME_BYTES - CONTENT };
 
@@ -61,23 +57,20 @@ static unsigned assert_pieces_make_it_again(unsigned packet_bytes_max, uint16_t 
     return count;
 }
 
-static void test_packet_pieces_fit_the_wire_and_make_the_packet_again(void **state)
+TEST(test_packet_pieces_fit_the_wire_and_make_the_packet_again)
 {
-    (void)state;
     assert_int_equal(assert_pieces_make_it_again(1450, 0), 2);
     assert_int_equal(assert_pieces_make_it_again(576, 0), 3);
 }
 
-static void test_packet_pieces_of_a_piece_keep_its_place(void **state)
+TEST(test_packet_pieces_of_a_piece_keep_its_place)
 {
-    (void)state;
     assert_int_equal(assert_pieces_make_it_again(1400, 0x2000 | 370), 2); /* amid a datagram */
     assert_int_equal(assert_pieces_make_it_again(1400, 740), 2);          /* its last one */
 }
 
-static void test_packet_that_must_not_or_cannot_be_cut_is_left(void **state)
+TEST(test_packet_that_must_not_or_cannot_be_cut_is_left)
 {
-    (void)state;
     make_frame(0x4000);
     assert_false(packet_may_be_cut(frame, sizeof frame));
     make_frame(0);
@@ -89,9 +82,8 @@ static void test_packet_that_must_not_or_cannot_be_cut_is_left(void **state)
     assert_false(packet_may_be_cut(frame, sizeof frame));
 }
 
-static void test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs(void **state)
+TEST(test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs)
 {
-    (void)state;
     static const uint8_t head[] = {[12] = 0x86, 0xdd, 0x60, 0, 0, 0, 5, 0xb4, 17};
     uint8_t first[FRAME_BYTES] = {0}, second[FRAME_BYTES], again[FRAME_BYTES];
     size_t done = 0;
@@ -114,11 +106,5 @@ static void test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_packet_pieces_fit_the_wire_and_make_the_packet_again),
-        cmocka_unit_test(test_packet_pieces_of_a_piece_keep_its_place),
-        cmocka_unit_test(test_packet_that_must_not_or_cannot_be_cut_is_left),
-        cmocka_unit_test(test_packet_pieces_of_ipv6_get_a_header_or_keep_theirs),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* The list of processors, from correct and from wrong tables. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/acpi.c"
 #include "drivers/madt.c"
+
+#include "tests/unit/support/test.h"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #define WORD(n) (n) & 255, (n) >> 8 & 255, (n) >> 16 & 255, (n) >> 24 & 255
@@ -45,25 +41,22 @@ static void expect(const uint32_t *ids, size_t bytes)
     assert_memory_equal(listed.ids, ids, bytes);
 }
 
-static void test_madt_absent_lists_the_caller(void **state)
+TEST(test_madt_absent_lists_the_caller)
 {
-    (void)state;
     madt_list_cores(&(struct acpi_table){0}, 7, 0, false, &listed);
     EXPECT(7);
 }
 
-static void test_madt_disabled_repeated_and_other_entries_are_skipped(void **state)
+TEST(test_madt_disabled_repeated_and_other_entries_are_skipped)
 {
-    (void)state;
     const uint8_t entries[] = {XAPIC(0, 1),  XAPIC(1, 0),  XAPIC(2, 2), IO_APIC,    XAPIC(3, 1),
                                X2APIC(0, 1), X2APIC(4, 0), XAPIC(6, 1), XAPIC(6, 1)};
     parse(entries, sizeof entries, 3, 0, false);
     EXPECT(3, 0, 6);
 }
 
-static void test_madt_ids_must_be_addressable_and_no_broadcast(void **state)
+TEST(test_madt_ids_must_be_addressable_and_no_broadcast)
 {
-    (void)state;
     const uint8_t entries[] = {XAPIC(255, 1), X2APIC(UINT32_MAX, 1), X2APIC(256, 1), X2APIC(255, 1),
                                X2APIC(254, 1)};
     parse(entries, sizeof entries, 0, 0, false);
@@ -72,18 +65,16 @@ static void test_madt_ids_must_be_addressable_and_no_broadcast(void **state)
     EXPECT(0, 256, 255, 254);
 }
 
-static void test_madt_siblings_come_last(void **state)
+TEST(test_madt_siblings_come_last)
 {
-    (void)state;
     const uint8_t entries[] = {XAPIC(0, 1), XAPIC(1, 1), XAPIC(2, 1),
                                XAPIC(3, 1), XAPIC(4, 0), XAPIC(5, 1)};
     parse(entries, sizeof entries, 1, 1, false);
     EXPECT(1, 2, 5, 0, 3);
 }
 
-static void test_madt_wrong_lengths_add_no_core(void **state)
+TEST(test_madt_wrong_lengths_add_no_core)
 {
-    (void)state;
     const uint8_t empty[] = {XAPIC(1, 1), 0, 0, XAPIC(2, 1)}, shortened[] = {0, 4, 0, 1, IO_APIC};
     parse(empty, sizeof empty, 0, 0, false);
     EXPECT(0, 1);
@@ -96,9 +87,8 @@ static void test_madt_wrong_lengths_add_no_core(void **state)
     }
 }
 
-static void test_madt_list_is_bounded(void **state)
+TEST(test_madt_list_is_bounded)
 {
-    (void)state;
     static uint32_t entries[2 * MADT_CORES_MAX][4];
     for (uint32_t i = 0; i < 2 * MADT_CORES_MAX; i++) {
         memcpy(entries[i], (uint32_t[]){16 << 8 | 9, i, 1, i}, sizeof entries[i]);
@@ -109,13 +99,5 @@ static void test_madt_list_is_bounded(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_madt_absent_lists_the_caller),
-        cmocka_unit_test(test_madt_disabled_repeated_and_other_entries_are_skipped),
-        cmocka_unit_test(test_madt_ids_must_be_addressable_and_no_broadcast),
-        cmocka_unit_test(test_madt_siblings_come_last),
-        cmocka_unit_test(test_madt_wrong_lengths_add_no_core),
-        cmocka_unit_test(test_madt_list_is_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* VERIFY: the driver of NVMe disks (drivers/disk/nvme.c) moves what it is asked to, in sectors and
  * pieces that the disk takes, and believes it nothing. The test is the controller, with a disk of 1
  * MiB. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/disk/disk.h"
 
 #include "drivers/disk/nvme.c" /* NOLINT(bugprone-suspicious-include): in no host library */
 #include "tests/unit/support/fake_board.h"
+#include "tests/unit/support/test.h"
 
 enum { DISK_BYTES = 1 << 20, GENERIC_FAILURE = 6 << 1, DOORBELL_ADMIN = 0x1000, DOORBELL = 0x1008 };
 
@@ -199,25 +194,22 @@ static void assert_moves_whole_requests(void)
     assert_memory_equal(back, from, sizeof back);
 }
 
-static void test_nvme_moves_whole_requests_with_small_and_large_sectors(void **state)
+TEST(test_nvme_moves_whole_requests_with_small_and_large_sectors, begin)
 {
-    (void)state;
     assert_moves_whole_requests();
     assert_int_equal(begin_with(12, 0, 0), STATUS_OK);
     assert_moves_whole_requests();
 }
 
-static void test_nvme_disk_that_takes_little_at_a_time_gets_it_in_parts(void **state)
+TEST(test_nvme_disk_that_takes_little_at_a_time_gets_it_in_parts, begin)
 {
-    (void)state;
     assert_int_equal(begin_with(9, 3, 0), STATUS_OK);
     assert_moves_whole_requests();
     assert_int_equal(controller.longest_bytes, 8 * 4096);
 }
 
-static void test_nvme_durable_write_ends_with_a_flush(void **state)
+TEST(test_nvme_durable_write_ends_with_a_flush, begin)
 {
-    (void)state;
     fill(buffer, 4096);
     unsigned flushes = controller.flushes;
     assert_int_equal(disk_write(0, buffer, 4096), STATUS_OK);
@@ -225,9 +217,8 @@ static void test_nvme_durable_write_ends_with_a_flush(void **state)
     assert_memory_equal(controller.disk, buffer, 4096);
 }
 
-static void test_nvme_queues_go_round(void **state)
+TEST(test_nvme_queues_go_round, begin)
 {
-    (void)state;
     for (unsigned i = 0; i < 1000; i++) {
         struct block_request request = a_write(i % 256 * 4096ull, buffer, 4096);
         assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -237,9 +228,8 @@ static void test_nvme_queues_go_round(void **state)
     }
 }
 
-static void test_nvme_failure_is_that_request_s_alone(void **state)
+TEST(test_nvme_failure_is_that_request_s_alone, begin)
 {
-    (void)state;
     controller.with_status = GENERIC_FAILURE;
     struct block_request request = a_write(0, buffer, 4096);
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -249,9 +239,8 @@ static void test_nvme_failure_is_that_request_s_alone(void **state)
     assert_int_equal(disk_read(0, buffer, 4096), STATUS_OK);
 }
 
-static void test_nvme_failed_command_is_retried_if_it_may_succeed(void **state)
+TEST(test_nvme_failed_command_is_retried_if_it_may_succeed, begin)
 {
-    (void)state;
     enum { DO_NOT_RETRY = 1 << 15, WRITE_FAULT = 0x280 << 1, MOST = NVME_RETRIES_MAX };
     static const struct {
         bool is_flush;
@@ -283,10 +272,8 @@ static void test_nvme_failed_command_is_retried_if_it_may_succeed(void **state)
     assert_non_null(strstr(fake_board.log, "status 0x4006"));
 }
 
-static void
-test_nvme_disk_that_names_another_request_is_stopped_before_buffers_go_back(void **state)
+TEST(test_nvme_disk_that_names_another_request_is_stopped_before_buffers_go_back, begin)
 {
-    (void)state;
     controller.other_id = 1;
     struct block_request request = a_write(0, buffer, 4096);
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -296,9 +283,8 @@ test_nvme_disk_that_names_another_request_is_stopped_before_buffers_go_back(void
     assert_int_equal(disk_submit(&request), STATUS_IO_ERROR);
 }
 
-static void test_nvme_disk_that_has_failed_as_a_whole_restarts_the_node(void **state)
+TEST(test_nvme_disk_that_has_failed_as_a_whole_restarts_the_node, begin)
 {
-    (void)state;
     static struct block_request request; /* the driver keeps it */
     request = a_write(0, buffer, 4096);
     controller.silent = true;
@@ -313,9 +299,8 @@ static void test_nvme_disk_that_has_failed_as_a_whole_restarts_the_node(void **s
     assert_int_equal(done_count, 0);
 }
 
-static void test_nvme_disk_that_was_pulled_is_given_up(void **state)
+TEST(test_nvme_disk_that_was_pulled_is_given_up, begin)
 {
-    (void)state;
     struct block_request request = a_write(0, buffer, 4096);
     controller.silent = true;
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -327,9 +312,8 @@ static void test_nvme_disk_that_was_pulled_is_given_up(void **state)
     assert_false(fake_board.enabled);
 }
 
-static void test_nvme_sectors_with_more_than_data_are_refused_with_what_to_do(void **state)
+TEST(test_nvme_sectors_with_more_than_data_are_refused_with_what_to_do, begin)
 {
-    (void)state;
     assert_int_equal(begin_with(9, 0, 8), STATUS_UNSUPPORTED);
     assert_non_null(strstr(fake_board.log, "`nvme format` can change that"));
     assert_int_equal(begin_with(13, 0, 0), STATUS_UNSUPPORTED);
@@ -337,19 +321,5 @@ static void test_nvme_sectors_with_more_than_data_are_refused_with_what_to_do(vo
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_nvme_moves_whole_requests_with_small_and_large_sectors, begin),
-        cmocka_unit_test_setup(test_nvme_disk_that_takes_little_at_a_time_gets_it_in_parts, begin),
-        cmocka_unit_test_setup(test_nvme_durable_write_ends_with_a_flush, begin),
-        cmocka_unit_test_setup(test_nvme_failed_command_is_retried_if_it_may_succeed, begin),
-        cmocka_unit_test_setup(test_nvme_queues_go_round, begin),
-        cmocka_unit_test_setup(test_nvme_failure_is_that_request_s_alone, begin),
-        cmocka_unit_test_setup(
-            test_nvme_disk_that_names_another_request_is_stopped_before_buffers_go_back, begin),
-        cmocka_unit_test_setup(test_nvme_disk_that_has_failed_as_a_whole_restarts_the_node, begin),
-        cmocka_unit_test_setup(test_nvme_disk_that_was_pulled_is_given_up, begin),
-        cmocka_unit_test_setup(test_nvme_sectors_with_more_than_data_are_refused_with_what_to_do,
-                               begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* The owner port with the real lwIP and server, on a model of the LAN. The tests share one node. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "crypto/random.h"
 #include "drivers/net/net.h"
 #include "drivers/net/owner_port.h"
 #include "tests/unit/drivers/lan.h"
 #include "tests/unit/support/fake_machine.h"
+#include "tests/unit/support/test.h"
 
 #include "lwip/memp.h"
 
@@ -155,9 +150,8 @@ static void step_flood(const uint8_t *offer, size_t offer_bytes)
     }
 }
 
-static void test_owner_port_flood_costs_bounded_work_and_keeps_nobody_out(void **state)
+TEST(test_owner_port_flood_costs_bounded_work_and_keeps_nobody_out)
 {
-    (void)state;
     uint8_t offer[CHANNEL_HANDSHAKE_BYTES_MAX];
     size_t offer_bytes;
     owner_link_open(owner_link, UINT64_MAX);
@@ -213,9 +207,8 @@ static void send_odd_segment(struct lan_client *client)
 }
 
 /* The port changes lwIP's windows, and a failed assertion there would restart the node. */
-static void test_owner_port_survives_odd_segments_and_leaks_nothing(void **state)
+TEST(test_owner_port_survives_odd_segments_and_leaks_nothing)
 {
-    (void)state;
     struct lan_client clients[3] = {{.was_reset = true}, {.was_reset = true}, {.was_reset = true}};
     size_t offer_bytes;
     owner_link_close(owner_link);
@@ -242,9 +235,8 @@ static void test_owner_port_survives_odd_segments_and_leaks_nothing(void **state
     assert_int_equal(count_free(MEMP_PBUF), MEMP_NUM_PBUF);
 }
 
-static void test_owner_port_retransmits_what_the_lan_loses(void **state)
+TEST(test_owner_port_retransmits_what_the_lan_loses)
 {
-    (void)state;
     dial_as_owner();
     for (unsigned round = 1; round < 60000 && echoes < 5; round++) {
         lan_round();
@@ -256,18 +248,16 @@ static void test_owner_port_retransmits_what_the_lan_loses(void **state)
     assert_int_equal(echoes, 5);
 }
 
-static void test_owner_port_address_does_not_lead_to_the_links(void **state)
+TEST(test_owner_port_address_does_not_lead_to_the_links)
 {
-    (void)state;
     struct lan_client client = dial(OWNER, LINK_PORT_BASE);
     lan_round();
     (void)lan_receive_tcp(&client, received);
     assert_true(client.was_reset);
 }
 
-static void test_owner_port_of_a_stopped_node_is_all_that_answers(void **state)
+TEST(test_owner_port_of_a_stopped_node_is_all_that_answers)
 {
-    (void)state;
     net_stop();
     (void)lan_receive_tcp(&peer, received);
     assert_true(peer.was_reset);
@@ -286,12 +276,5 @@ static void test_owner_port_of_a_stopped_node_is_all_that_answers(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_owner_port_flood_costs_bounded_work_and_keeps_nobody_out),
-        cmocka_unit_test(test_owner_port_survives_odd_segments_and_leaks_nothing),
-        cmocka_unit_test(test_owner_port_retransmits_what_the_lan_loses),
-        cmocka_unit_test(test_owner_port_address_does_not_lead_to_the_links),
-        cmocka_unit_test(test_owner_port_of_a_stopped_node_is_all_that_answers),
-    };
-    return cmocka_run_group_tests(tests, start_node, NULL);
+    return tests_run(start_node, NULL);
 }

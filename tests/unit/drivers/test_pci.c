@@ -1,14 +1,9 @@
 /* PCI on machines that QEMU cannot emulate: with Intel VMD, or a large x2APIC id. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "drivers/processor.h"
+#include "tests/unit/support/test.h"
 
 static uint32_t selected, config[64]; /* read-only, of function 80:0e.0 */
 static bool is_addressable;
@@ -99,18 +94,16 @@ static void count_call(void *context)
     ++*(unsigned *)context;
 }
 
-static void test_pci_vmd_is_named_with_its_id(void **state)
+TEST(test_pci_vmd_is_named_with_its_id)
 {
-    (void)state;
     boot_with(0x9a0b8086, true);
     assert_non_null(strstr(warning, "8086:9a0b is Intel VMD"));
     boot_with(0x9a0b1000, true);
     assert_string_equal(warning, "");
 }
 
-static void test_pci_device_that_cannot_address_the_apic_is_polled(void **state)
+TEST(test_pci_device_that_cannot_address_the_apic_is_polled)
 {
-    (void)state;
     for (unsigned is_large = 0; is_large < 2; is_large++) {
         struct pci_function *function = boot_with(0x00101000, !is_large);
         unsigned calls = 0;
@@ -123,9 +116,5 @@ static void test_pci_device_that_cannot_address_the_apic_is_polled(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pci_vmd_is_named_with_its_id),
-        cmocka_unit_test(test_pci_device_that_cannot_address_the_apic_is_polled),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

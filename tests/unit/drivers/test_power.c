@@ -1,15 +1,10 @@
 /* ACPI's reset register, from the FADT to the write. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "drivers/processor.h"
 #include "tests/unit/support/fake_acpi.h"
+#include "tests/unit/support/test.h"
 
 static char writes[64];
 static uint64_t tsc;
@@ -57,18 +52,16 @@ static const char *reset_with(bool is_supported, uint8_t space, uint64_t address
     return writes;
 }
 
-static void test_power_reset_writes_to_each_address_space(void **state)
+TEST(test_power_reset_writes_to_each_address_space)
 {
-    (void)state;
     assert_string_equal(reset_with(true, 1, 0xb2), "b2=e ");
     assert_string_equal(reset_with(true, 2, 0x001f00020045), "cf8=8000fa44 cfd=e ");
     assert_string_equal(reset_with(true, 0, FAKE_ACPI_BASE + 4000), "");
     assert_int_equal(fake_acpi_memory[4000], 0x0e);
 }
 
-static void test_power_reset_ignores_an_invalid_register(void **state)
+TEST(test_power_reset_ignores_an_invalid_register)
 {
-    (void)state;
     assert_string_equal(reset_with(false, 1, 0xb2), "");
     assert_string_equal(reset_with(true, 1, 0x100b2), "");
     assert_string_equal(reset_with(true, 2, 0x002000000044), "");
@@ -78,9 +71,5 @@ static void test_power_reset_ignores_an_invalid_register(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_power_reset_writes_to_each_address_space),
-        cmocka_unit_test(test_power_reset_ignores_an_invalid_register),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Segments of the world's connections fit the wire of the node that runs it
  * (drivers/net/segment_size.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/segment_size.c"
+
+#include "tests/unit/support/test.h"
 
 enum { SEGMENT = 34, FRAME_BYTES = SEGMENT + 32, PACKET_BYTES_MAX = 1400 };
 
@@ -41,9 +37,8 @@ static void make_frame(uint8_t frame[FRAME_BYTES], const char *options)
     assert_int_equal(sum_of(frame), 0xffff);
 }
 
-static void test_segment_size_is_lowered_to_the_wire_s(void **state)
+TEST(test_segment_size_is_lowered_to_the_wire_s)
 {
-    (void)state;
     uint8_t frame[FRAME_BYTES];
     make_frame(frame, "\2\4\x05\xb4\0\0\0\0\0\0\0\0"); /* 1460 */
     segment_size_limit(frame, sizeof frame, PACKET_BYTES_MAX);
@@ -63,9 +58,8 @@ static void assert_kept(const uint8_t *frame, size_t bytes)
     assert_memory_equal(after, frame, sizeof after);
 }
 
-static void test_segment_size_of_other_frames_is_left_alone(void **state)
+TEST(test_segment_size_of_other_frames_is_left_alone)
 {
-    (void)state;
     uint8_t frame[FRAME_BYTES];
     make_frame(frame, "\2\4\x02\x18\0\0\0\0\0\0\0\0"); /* 536: less than the wire takes */
     assert_kept(frame, sizeof frame);
@@ -89,9 +83,8 @@ static void test_segment_size_of_other_frames_is_left_alone(void **state)
 }
 
 /* Both sides of a connection may be hostile: under ASan a byte outside of the frame would be seen. */
-static void test_segment_size_of_any_header_reads_nothing_outside_of_the_frame(void **state)
+TEST(test_segment_size_of_any_header_reads_nothing_outside_of_the_frame)
 {
-    (void)state;
     const char *given = getenv("EIDOLON_SEED");
     unsigned seed = given != NULL ? (unsigned)strtoul(given, NULL, 10) : 1;
     print_message("seed %u\n", seed);
@@ -111,9 +104,8 @@ static void test_segment_size_of_any_header_reads_nothing_outside_of_the_frame(v
     }
 }
 
-static void test_segment_size_of_ipv6_leaves_room_for_its_longer_header(void **state)
+TEST(test_segment_size_of_ipv6_leaves_room_for_its_longer_header)
 {
-    (void)state;
     uint8_t frame[78] = {[12] = 0x86, 0xdd,     0x60, [19] = 24, 6,   [66] = 6 << 4,
                          2,           [74] = 2, 4,    5,         0xa0};
     segment_size_limit(frame, sizeof frame, PACKET_BYTES_MAX);
@@ -122,11 +114,5 @@ static void test_segment_size_of_ipv6_leaves_room_for_its_longer_header(void **s
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_segment_size_is_lowered_to_the_wire_s),
-        cmocka_unit_test(test_segment_size_of_other_frames_is_left_alone),
-        cmocka_unit_test(test_segment_size_of_any_header_reads_nothing_outside_of_the_frame),
-        cmocka_unit_test(test_segment_size_of_ipv6_leaves_room_for_its_longer_header),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* SMBIOS tables, valid and damaged. test_metal_check.py reads those of SeaBIOS and OVMF. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/smbios.c"
+
+#include "tests/unit/support/test.h"
 
 static uint8_t tables[] = "\0\x09..\1\2..\3Acme\0v1\0May\0\0"
                           "\1\x08..\3\2\0\1SERIAL\0Box\0Maker\0\0"
@@ -38,27 +34,24 @@ static void read_with(size_t table_bytes, uint8_t checksum_error)
     smbios_read(0, &found);
 }
 
-static void test_smbios_names_omit_the_serial_and_fields_beyond_a_structure(void **state)
+TEST(test_smbios_names_omit_the_serial_and_fields_beyond_a_structure)
 {
-    (void)state;
     read_with(sizeof tables, 0);
     assert_string_equal(found.firmware, "Acme v1 May");
     assert_string_equal(found.system, "Maker Box");
     assert_string_equal(found.board, "\2Short");
 }
 
-static void test_smbios_wrong_checksum_or_truncation_gives_no_name(void **state)
+TEST(test_smbios_wrong_checksum_or_truncation_gives_no_name)
 {
-    (void)state;
     read_with(sizeof tables, 1);
     assert_string_equal(found.firmware, "");
     read_with(sizeof tables - 1, 0);
     assert_string_equal(found.board, "");
 }
 
-static void test_smbios_any_altered_byte_stays_in_bounds(void **state)
+TEST(test_smbios_any_altered_byte_stays_in_bounds)
 {
-    (void)state;
     for (size_t at = 0; at < sizeof tables; at++) {
         for (unsigned step = 0; step < 256; step++) {
             tables[at]++;
@@ -70,10 +63,5 @@ static void test_smbios_any_altered_byte_stays_in_bounds(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_smbios_names_omit_the_serial_and_fields_beyond_a_structure),
-        cmocka_unit_test(test_smbios_wrong_checksum_or_truncation_gives_no_name),
-        cmocka_unit_test(test_smbios_any_altered_byte_stays_in_bounds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

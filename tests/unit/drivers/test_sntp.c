@@ -1,14 +1,10 @@
 /* drivers/net/sntp.h: packets laid out by RFC 5905, section 7.3. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/sntp.c"
+
+#include "tests/unit/support/test.h"
 
 static const uint64_t number = 0x1122334455667788;
 
@@ -20,9 +16,8 @@ static const uint8_t answer[SNTP_BYTES] = {
 };
 static const uint64_t noon_ns = 1797854400000000000u;
 
-static void test_sntp_question_has_the_number_and_no_clock_of_ours(void **state)
+TEST(test_sntp_question_has_the_number_and_no_clock_of_ours)
 {
-    (void)state;
     uint8_t packet[SNTP_BYTES];
     memset(packet, 0xff, sizeof packet);
     sntp_question(packet, number);
@@ -31,18 +26,16 @@ static void test_sntp_question_has_the_number_and_no_clock_of_ours(void **state)
     assert_memory_equal(packet, expected, sizeof packet);
 }
 
-static void test_sntp_answer_tells_the_two_times(void **state)
+TEST(test_sntp_answer_tells_the_two_times)
 {
-    (void)state;
     struct sntp_times times = {0};
     assert_int_equal(sntp_answer(answer, sizeof answer, number, &times), SNTP_TIMES);
     assert_int_equal(times.received_ns, noon_ns + 500000000);
     assert_int_equal(times.sent_ns, noon_ns + 750000000);
 }
 
-static void test_sntp_answer_after_2036_is_of_the_next_era(void **state)
+TEST(test_sntp_answer_after_2036_is_of_the_next_era)
 {
-    (void)state;
     uint8_t packet[SNTP_BYTES];
     struct sntp_times times = {0};
     memcpy(packet, answer, sizeof packet);
@@ -66,9 +59,8 @@ static enum sntp_outcome answer_of_stratum_0(const char *word, uint64_t to)
 }
 
 /* RFC 5905, 7.4. */
-static void test_sntp_refusal_is_told_by_its_word(void **state)
+TEST(test_sntp_refusal_is_told_by_its_word)
 {
-    (void)state;
     assert_int_equal(answer_of_stratum_0("DENY", number), SNTP_DENIED);
     assert_int_equal(answer_of_stratum_0("RSTR", number), SNTP_DENIED);
     assert_int_equal(answer_of_stratum_0("RATE", number), SNTP_TOO_OFTEN);
@@ -86,9 +78,8 @@ static void refuses(size_t at, uint8_t byte)
     assert_int_equal(times.sent_ns, 2);
 }
 
-static void test_sntp_answer_that_is_none_is_refused(void **state)
+TEST(test_sntp_answer_that_is_none_is_refused)
 {
-    (void)state;
     struct sntp_times times = {0};
     assert_int_equal(sntp_answer(answer, sizeof answer - 1, number, &times), SNTP_NOTHING);
     assert_int_equal(sntp_answer(answer, sizeof answer, number + 1, &times), SNTP_NOTHING);
@@ -101,12 +92,5 @@ static void test_sntp_answer_that_is_none_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sntp_question_has_the_number_and_no_clock_of_ours),
-        cmocka_unit_test(test_sntp_answer_tells_the_two_times),
-        cmocka_unit_test(test_sntp_answer_after_2036_is_of_the_next_era),
-        cmocka_unit_test(test_sntp_refusal_is_told_by_its_word),
-        cmocka_unit_test(test_sntp_answer_that_is_none_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* The answer of a port that the network may not reach (drivers/net/tcp_reset.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/tcp_reset.c"
+
+#include "tests/unit/support/test.h"
 
 enum { OPTIONS_BYTES = 4, SEGMENT = 34 + OPTIONS_BYTES, FRAME_BYTES = SEGMENT + 20 };
 
@@ -35,9 +31,8 @@ static uint16_t folded(uint32_t sum)
     return (uint16_t)((sum & 0xffff) + (sum >> 16));
 }
 
-static void test_tcp_reset_goes_back_to_who_asked(void **state)
+TEST(test_tcp_reset_goes_back_to_who_asked)
 {
-    (void)state;
     uint8_t question[FRAME_BYTES], answer[TCP_RESET_FRAME_BYTES];
     make_question(question);
     assert_int_equal(tcp_reset_port_asked(question, sizeof question), 7000);
@@ -55,9 +50,8 @@ static void test_tcp_reset_goes_back_to_who_asked(void **state)
     assert_int_equal(folded(add_words(IPV4_PROTOCOL_TCP + 20, answer + IPV4_SOURCE, 28)), 0xffff);
 }
 
-static void test_tcp_reset_sees_only_what_begins_a_connection(void **state)
+TEST(test_tcp_reset_sees_only_what_begins_a_connection)
 {
-    (void)state;
     uint8_t frame[FRAME_BYTES];
     make_question(frame);
     for (size_t bytes = 0; bytes < sizeof frame; bytes++) {
@@ -78,9 +72,5 @@ static void test_tcp_reset_sees_only_what_begins_a_connection(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_tcp_reset_goes_back_to_who_asked),
-        cmocka_unit_test(test_tcp_reset_sees_only_what_begins_a_connection),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* Questions to a time server (drivers/net/time_server.c) are asked as often as it wants them. The
  * test is the server, and the network between. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/sntp.c"
 #include "drivers/net/time_server.c"
+
+#include "tests/unit/support/test.h"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 enum { PORT = 123, HOUR_S = 3600 };
@@ -110,9 +106,8 @@ static int begin(void **state)
 
 /* -- tests -- */
 
-static void test_time_server_that_answers_is_asked_each_minute(void **state)
+TEST(test_time_server_that_answers_is_asked_each_minute, begin)
 {
-    (void)state;
     assert_int_equal(seconds_to_next_question(), 2); /* the first one was lost */
     answer(NULL);
     assert_int_equal(heard.refusal, MACHINE_TIME_GIVEN);
@@ -120,9 +115,8 @@ static void test_time_server_that_answers_is_asked_each_minute(void **state)
     assert_int_equal(seconds_to_next_question(), 64);
 }
 
-static void test_slow_reply_does_not_end_the_retries(void **state)
+TEST(test_slow_reply_does_not_end_the_retries, begin)
 {
-    (void)state;
     now_ns += 1000000000; /* the request waited for the link and for ARP */
     answer(NULL);
     assert_int_equal(heard.answered_ns, now_ns);
@@ -131,9 +125,8 @@ static void test_slow_reply_does_not_end_the_retries(void **state)
     assert_int_equal(seconds_to_next_question(), 64);
 }
 
-static void test_server_that_is_always_slow_is_polled_at_the_normal_interval(void **state)
+TEST(test_server_that_is_always_slow_is_polled_at_the_normal_interval, begin)
 {
-    (void)state;
     static const unsigned intervals_s[] = {2, 4, 8, 16, 32, 64, 64};
     for (size_t i = 0; i < sizeof intervals_s / sizeof *intervals_s; i++) {
         now_ns += 1000000000;
@@ -142,9 +135,8 @@ static void test_server_that_is_always_slow_is_polled_at_the_normal_interval(voi
     }
 }
 
-static void test_time_server_that_denies_is_never_asked_again(void **state)
+TEST(test_time_server_that_denies_is_never_asked_again, begin)
 {
-    (void)state;
     answer("DENY");
     assert_int_equal(heard.refusal, MACHINE_TIME_DENIED);
     assert_non_null(strstr(log_line, "192.168.1.5 gives this node no time"));
@@ -153,9 +145,8 @@ static void test_time_server_that_denies_is_never_asked_again(void **state)
     assert_int_equal(seconds_to_next_question(), 0);
 }
 
-static void test_time_server_that_is_asked_too_often_is_asked_more_rarely(void **state)
+TEST(test_time_server_that_is_asked_too_often_is_asked_more_rarely, begin)
 {
-    (void)state;
     answer("RATE");
     assert_int_equal(heard.refusal, MACHINE_TIME_TOO_OFTEN);
     assert_non_null(strstr(log_line, "each 128 s from now on"));
@@ -173,14 +164,5 @@ static void test_time_server_that_is_asked_too_often_is_asked_more_rarely(void *
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_time_server_that_answers_is_asked_each_minute, begin),
-        cmocka_unit_test_setup(test_slow_reply_does_not_end_the_retries, begin),
-        cmocka_unit_test_setup(test_server_that_is_always_slow_is_polled_at_the_normal_interval,
-                               begin),
-        cmocka_unit_test_setup(test_time_server_that_denies_is_never_asked_again, begin),
-        cmocka_unit_test_setup(test_time_server_that_is_asked_too_often_is_asked_more_rarely,
-                               begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

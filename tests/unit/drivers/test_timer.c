@@ -1,14 +1,9 @@
 /* The TSC's rate on a machine where neither the PIT nor the ACPI timer counts, and its jumps. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "drivers/processor.h"
+#include "tests/unit/support/test.h"
 
 static uint64_t tsc, armed_tsc;
 static uint32_t armed_ticks;
@@ -71,9 +66,8 @@ static bool boots(uint32_t last_leaf, struct cpuid_result ratio)
     return true;
 }
 
-static void test_timer_crystal_and_ratio_give_the_rate_of_both_clocks(void **state)
+TEST(test_timer_crystal_and_ratio_give_the_rate_of_both_clocks)
 {
-    (void)state;
     assert_true(boots(0x16, (struct cpuid_result){2, 250, 38400000, 0}));
     tsc += 4800000000;
     assert_in_range(timer_now_ns(), 999900000, 1000100000);
@@ -81,16 +75,14 @@ static void test_timer_crystal_and_ratio_give_the_rate_of_both_clocks(void **sta
     assert_in_range(armed_ticks, 47990000, 48010000);
 }
 
-static void test_timer_without_a_crystal_takes_the_base_frequency(void **state)
+TEST(test_timer_without_a_crystal_takes_the_base_frequency)
 {
-    (void)state;
     assert_true(boots(0x16, (struct cpuid_result){2, 200, 0, 0}));
     assert_in_range(counter_hz, 2399990000, 2400010000);
 }
 
-static void test_timer_without_a_plausible_rate_ends_the_boot(void **state)
+TEST(test_timer_without_a_plausible_rate_ends_the_boot)
 {
-    (void)state;
     assert_false(boots(0x14, (struct cpuid_result){2, 250, 38400000, 0}));
     assert_false(boots(0x15, (struct cpuid_result){2, 200, 0, 0}));
     assert_false(boots(0x16, (struct cpuid_result){0}));
@@ -111,9 +103,8 @@ static bool restarts_after(int64_t ticks)
 }
 
 /* A core that is behind another one reads the same as a counter that has stepped back. */
-static void test_timer_restarts_for_a_large_step_back_but_not_for_a_pause(void **state)
+TEST(test_timer_restarts_for_a_large_step_back_but_not_for_a_pause)
 {
-    (void)state;
     const int64_t second = 2400000000;
     assert_true(boots(0x16, (struct cpuid_result){2, 200, 0, 0}));
     assert_false(restarts_after(-second / 1000));
@@ -125,11 +116,5 @@ static void test_timer_restarts_for_a_large_step_back_but_not_for_a_pause(void *
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_timer_crystal_and_ratio_give_the_rate_of_both_clocks),
-        cmocka_unit_test(test_timer_without_a_crystal_takes_the_base_frequency),
-        cmocka_unit_test(test_timer_without_a_plausible_rate_ends_the_boot),
-        cmocka_unit_test(test_timer_restarts_for_a_large_step_back_but_not_for_a_pause),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,7 @@
 /* VERIFY: the disk's driver (drivers/disk/virtio_blk.c) does what the specification says when the
  * disk fails. The disk is tests/unit/support/fake_virtio.h. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "drivers/disk/disk.h"
 
@@ -17,6 +11,7 @@
 #include "drivers/disk/virtio_blk.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
+#include "tests/unit/support/test.h"
 
 enum { DISK_SECTORS = 2048 };
 
@@ -96,9 +91,8 @@ static int begin(void **state)
     return 0;
 }
 
-static void test_virtio_blk_tells_each_request_what_the_disk_said(void **state)
+TEST(test_virtio_blk_tells_each_request_what_the_disk_said, begin)
 {
-    (void)state;
     struct block_request first = a_write(0);
     struct block_request second = a_write(4096);
     assert_int_equal(disk_submit(&first), STATUS_OK);
@@ -114,9 +108,8 @@ static void test_virtio_blk_tells_each_request_what_the_disk_said(void **state)
 }
 
 /* The disk still has the buffer of such a read, so there is none for another until it answers. */
-static void test_virtio_blk_read_without_an_answer_holds_up_others_no_longer(void **state)
+TEST(test_virtio_blk_read_without_an_answer_holds_up_others_no_longer, begin)
 {
-    (void)state;
     uint64_t before_ns = fake_virtio.now_ns;
     assert_int_equal(disk_read(0, block, sizeof block), STATUS_IO_ERROR);
     assert_true(fake_virtio.now_ns - before_ns >= BLOCK_SYNC_DEADLINE_MS * 1000000ull);
@@ -128,9 +121,8 @@ static void test_virtio_blk_read_without_an_answer_holds_up_others_no_longer(voi
     assert_int_equal(disk_read(0, block, sizeof block), STATUS_OK);
 }
 
-static void test_virtio_blk_that_asks_for_a_reset_restarts_the_node(void **state)
+TEST(test_virtio_blk_that_asks_for_a_reset_restarts_the_node, begin)
 {
-    (void)state;
     static struct block_request request; /* the driver keeps it */
     request = a_write(0);
     assert_int_equal(disk_submit(&request), STATUS_OK);
@@ -145,9 +137,8 @@ static void test_virtio_blk_that_asks_for_a_reset_restarts_the_node(void **state
     assert_int_equal(done_count, 0);
 }
 
-static void test_virtio_blk_that_asks_for_a_reset_during_a_read_restarts_the_node(void **state)
+TEST(test_virtio_blk_that_asks_for_a_reset_during_a_read_restarts_the_node, begin)
 {
-    (void)state;
     fake_virtio.halted = fake_virtio_ask_for_reset;
     if (setjmp(fake_virtio_restarted) == 0) {
         assert_int_not_equal(disk_read(0, block, sizeof block), STATUS_OK);
@@ -164,9 +155,8 @@ static void note_reset(struct block_request *request, enum status status)
 }
 
 /* VIRTIO 1.0, 3.3.1: the device may use what it was given until it is reset. */
-static void test_virtio_blk_that_breaks_the_rules_is_reset_before_buffers_go_back(void **state)
+TEST(test_virtio_blk_that_breaks_the_rules_is_reset_before_buffers_go_back, begin)
 {
-    (void)state;
     static struct block_request request; /* the driver keeps it */
     request = a_write(0);
     request.done = note_reset;
@@ -178,9 +168,8 @@ static void test_virtio_blk_that_breaks_the_rules_is_reset_before_buffers_go_bac
     assert_int_equal(disk_submit(&request), STATUS_IO_ERROR);
 }
 
-static void test_virtio_blk_segments_stay_within_size_max(void **state)
+TEST(test_virtio_blk_segments_stay_within_size_max)
 {
-    (void)state;
     enum { LIMITED = OFFERED | 2, WHOLE = MACHINE_REQUEST_BYTES_MAX };
     static uint8_t data[WHOLE];
     static const struct {
@@ -200,9 +189,8 @@ static void test_virtio_blk_segments_stay_within_size_max(void **state)
     assert_non_null(strstr(fake_virtio.log, "size_max"));
 }
 
-static void test_virtio_blk_discard_is_split_and_may_fail(void **state)
+TEST(test_virtio_blk_discard_is_split_and_may_fail, begin)
 {
-    (void)state;
     struct block_request request = {
         .operation = BLOCK_DISCARD, .offset = 4096, .bytes = 800 << 10, .done = done};
     assert_int_equal(disk_submit(&request), STATUS_INVALID);
@@ -231,17 +219,5 @@ static void test_virtio_blk_discard_is_split_and_may_fail(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_virtio_blk_discard_is_split_and_may_fail, begin),
-        cmocka_unit_test(test_virtio_blk_segments_stay_within_size_max),
-        cmocka_unit_test_setup(test_virtio_blk_tells_each_request_what_the_disk_said, begin),
-        cmocka_unit_test_setup(test_virtio_blk_read_without_an_answer_holds_up_others_no_longer,
-                               begin),
-        cmocka_unit_test_setup(test_virtio_blk_that_asks_for_a_reset_restarts_the_node, begin),
-        cmocka_unit_test_setup(
-            test_virtio_blk_that_asks_for_a_reset_during_a_read_restarts_the_node, begin),
-        cmocka_unit_test_setup(
-            test_virtio_blk_that_breaks_the_rules_is_reset_before_buffers_go_back, begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

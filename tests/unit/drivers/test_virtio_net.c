@@ -1,16 +1,12 @@
 /* VERIFY: the card's driver (drivers/nic/virtio_net.c) asks for what it needs, keeps to what the
  * card says of its wire, and gives it the reset that it asks for. The card is fake_virtio.h. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/virtio.c"
+
+#include "tests/unit/support/test.h"
 
 /* VIRTIO 1.0, 4.1.3.1: a card may answer only if a field is read by its own width. */
 static uint16_t read16_of_strict_card(const struct virtio_device *of, unsigned offset)
@@ -59,9 +55,8 @@ static void card_receives(uint32_t bytes)
 }
 
 /* VIRTIO 1.0, 5.1.6.5.2: a device drops frames for addresses that it was not told. */
-static void test_virtio_net_card_is_told_to_pass_all_frames(void **state)
+TEST(test_virtio_net_card_is_told_to_pass_all_frames)
 {
-    (void)state;
     uint16_t entry;
     struct virtio_descriptor command;
     assert_int_equal(start(OFFERED_CONTROL, 0), STATUS_OK);
@@ -82,9 +77,8 @@ static void test_virtio_net_card_is_told_to_pass_all_frames(void **state)
     assert_non_null(strstr(fake_virtio.log, "refuses to pass frames for all addresses"));
 }
 
-static void test_virtio_net_card_without_a_filter_to_set_is_used_with_a_warning(void **state)
+TEST(test_virtio_net_card_without_a_filter_to_set_is_used_with_a_warning)
 {
-    (void)state;
     assert_int_equal(start(0, 0), STATUS_OK);
     assert_non_null(strstr(fake_virtio.log, "cannot be told to pass frames for all addresses"));
     assert_int_equal(virtio_net_mtu(), 1500);
@@ -94,9 +88,8 @@ static void test_virtio_net_card_without_a_filter_to_set_is_used_with_a_warning(
 }
 
 /* VIRTIO 1.0, 5.1.4.2: a driver that negotiated the size sends nothing larger. */
-static void test_virtio_net_size_of_packets_is_the_wire_s(void **state)
+TEST(test_virtio_net_size_of_packets_is_the_wire_s)
 {
-    (void)state;
     assert_int_equal(start(OFFERED_MTU, 1400), STATUS_OK);
     assert_int_equal(virtio_net_mtu(), 1400);
     assert_int_equal(start(OFFERED_MTU, 65535), STATUS_OK);
@@ -105,9 +98,8 @@ static void test_virtio_net_size_of_packets_is_the_wire_s(void **state)
     assert_non_null(strstr(fake_virtio.log, "packets of 575 bytes; at least 576 are needed"));
 }
 
-static void test_virtio_net_address_is_read_byte_by_byte(void **state)
+TEST(test_virtio_net_address_is_read_byte_by_byte)
 {
-    (void)state;
     static const uint8_t address[] = {2, 0x45, 0x49, 0, 1, 3};
     uint8_t told[sizeof address];
     assert_int_equal(start(OFFERED_ADDRESS, 0), STATUS_OK);
@@ -116,9 +108,8 @@ static void test_virtio_net_address_is_read_byte_by_byte(void **state)
     assert_memory_equal(told, address, sizeof address);
 }
 
-static void test_virtio_net_card_that_asks_for_a_reset_works_again(void **state)
+TEST(test_virtio_net_card_that_asks_for_a_reset_works_again)
 {
-    (void)state;
     assert_int_equal(start(OFFERED_MTU, 1400), STATUS_OK);
     fake_virtio.now_ns += NET_RESET_MS * (uint64_t)MS;
     assert_non_null(virtio_net_place());
@@ -138,10 +129,8 @@ static void test_virtio_net_card_that_asks_for_a_reset_works_again(void **state)
     assert_int_equal(frames, 1);
 }
 
-static void
-test_virtio_net_card_that_breaks_the_rules_again_and_again_is_reset_in_turns(void **state)
+TEST(test_virtio_net_card_that_breaks_the_rules_again_and_again_is_reset_in_turns)
 {
-    (void)state;
     assert_int_equal(start(0, 0), STATUS_OK);
     receive_queue.used.index = NET_FRAMES_MAX + 1;
     assert_true(virtio_net_poll(received)); /* it is looked at again at once */
@@ -154,9 +143,8 @@ test_virtio_net_card_that_breaks_the_rules_again_and_again_is_reset_in_turns(voi
     assert_non_null(virtio_net_place());
 }
 
-static void test_virtio_net_card_that_cannot_be_set_up_again_restarts_the_node(void **state)
+TEST(test_virtio_net_card_that_cannot_be_set_up_again_restarts_the_node)
 {
-    (void)state;
     assert_int_equal(start(0, 0), STATUS_OK);
     fake_virtio.now_ns += NET_RESET_MS * (uint64_t)MS;
     fake_virtio.common.features = 0;
@@ -170,15 +158,5 @@ static void test_virtio_net_card_that_cannot_be_set_up_again_restarts_the_node(v
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_virtio_net_card_is_told_to_pass_all_frames),
-        cmocka_unit_test(test_virtio_net_card_without_a_filter_to_set_is_used_with_a_warning),
-        cmocka_unit_test(test_virtio_net_size_of_packets_is_the_wire_s),
-        cmocka_unit_test(test_virtio_net_address_is_read_byte_by_byte),
-        cmocka_unit_test(test_virtio_net_card_that_asks_for_a_reset_works_again),
-        cmocka_unit_test(
-            test_virtio_net_card_that_breaks_the_rules_again_and_again_is_reset_in_turns),
-        cmocka_unit_test(test_virtio_net_card_that_cannot_be_set_up_again_restarts_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

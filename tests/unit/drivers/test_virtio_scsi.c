@@ -1,12 +1,6 @@
 /* VERIFY: drivers/disk/virtio_scsi.c handles each answer of a disk, including those that QEMU never
  * gives. The controller is tests/unit/support/fake_virtio.h. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/virtio.c"
@@ -14,6 +8,7 @@
 #include "drivers/disk/virtio_scsi.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/unit/support/fake_virtio.h"
+#include "tests/unit/support/test.h"
 
 enum { TARGET = 2, LUN = 5, SLOT = 7 };
 
@@ -80,18 +75,16 @@ static enum status transfer(enum disk_command command, struct response response,
     return outcome;
 }
 
-static void test_scsi_sector_numbers_have_64_bits(void **state)
+TEST(test_scsi_sector_numbers_have_64_bits, begin)
 {
-    (void)state;
     static const uint8_t cdb[16] = {0x8a, [5] = 1, [13] = 8};
     assert_int_equal(shape.bytes, 1ull << 42);
     assert_int_equal(transfer(DISK_WRITE, (struct response){0}, 0), STATUS_OK);
     assert_memory_equal(commands[SLOT].request.cdb, cdb, sizeof cdb);
 }
 
-static void test_scsi_limits_of_controller_and_disk_are_honoured(void **state)
+TEST(test_scsi_limits_of_controller_and_disk_are_honoured, begin)
 {
-    (void)state;
     fake_virtio.config[CONFIG_MAX_SECTORS] = 33;
     fake_virtio.config[CONFIG_CMD_PER_LUN] = 3;
     assert_int_equal(virtio_scsi_kind.start(0, &shape), STATUS_OK);
@@ -102,9 +95,8 @@ static void test_scsi_limits_of_controller_and_disk_are_honoured(void **state)
     assert_int_equal(shape.transfer_bytes_max, 8192);
 }
 
-static void test_scsi_unusable_disks_are_refused(void **state)
+TEST(test_scsi_unusable_disks_are_refused, begin)
 {
-    (void)state;
     disk_transfer_sectors = 7;
     assert_int_equal(virtio_scsi_kind.start(0, &shape), STATUS_UNSUPPORTED);
     disk_last_sector = UINT64_MAX;
@@ -117,9 +109,8 @@ static void test_scsi_unusable_disks_are_refused(void **state)
     assert_int_equal(virtio_scsi_kind.start(1, &shape), STATUS_NOT_FOUND);
 }
 
-static void test_scsi_transient_errors_are_retried_within_a_bound(void **state)
+TEST(test_scsi_transient_errors_are_retried_within_a_bound, begin)
 {
-    (void)state;
     static const struct response errors[] = {
         SENSE(6, 0x2a), SENSE(0xb, 0), {.status = 2, .sense = {0x72, 6, 0x3f}}};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
@@ -128,9 +119,8 @@ static void test_scsi_transient_errors_are_retried_within_a_bound(void **state)
     }
 }
 
-static void test_scsi_other_errors_fail_at_once(void **state)
+TEST(test_scsi_other_errors_fail_at_once, begin)
 {
-    (void)state;
     static const struct response errors[] = {SENSE(3, 0x11),   {.residual = 512},  {.status = 2},
                                              {.status = 0x18}, {.response = 0xff}, SENSE(7, 0x27)};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
@@ -139,9 +129,8 @@ static void test_scsi_other_errors_fail_at_once(void **state)
     assert_non_null(strstr(fake_virtio.log, "sense 3/11/00"));
 }
 
-static void test_scsi_flush_is_retried_only_if_it_did_not_run(void **state)
+TEST(test_scsi_flush_is_retried_only_if_it_did_not_run, begin)
 {
-    (void)state;
     assert_int_equal(transfer(DISK_FLUSH, (struct response)SENSE(6, 0x2a), 1), STATUS_OK);
     assert_int_equal(transfer(DISK_FLUSH, (struct response)SENSE(0xb, 0), 1), STATUS_IO_ERROR);
 }
@@ -154,7 +143,7 @@ static void expect_restart(const struct response *response)
     }
 }
 
-static void test_scsi_reset_or_removed_disk_restarts_the_node(void **state)
+TEST(test_scsi_reset_or_removed_disk_restarts_the_node, begin)
 {
     static const struct response errors[] = {
         SENSE(6, 0x29),  SENSE(6, 0x28),  SENSE(5, 0x25),
@@ -167,7 +156,7 @@ static void test_scsi_reset_or_removed_disk_restarts_the_node(void **state)
     expect_restart(&(struct response){0});
 }
 
-static void test_scsi_events_restart_the_node_if_they_may_concern_its_disk(void **state)
+TEST(test_scsi_events_restart_the_node_if_they_may_concern_its_disk, begin)
 {
     static const struct event ours[] = {{.type = 1, .lun = {1, TARGET, 0, LUN}},
                                         {.type = 1u << 31}};
@@ -182,9 +171,8 @@ static void test_scsi_events_restart_the_node_if_they_may_concern_its_disk(void 
     }
 }
 
-static void test_scsi_busy_disk_is_retried_after_growing_delays(void **state)
+TEST(test_scsi_busy_disk_is_retried_after_growing_delays, begin)
 {
-    (void)state;
     static const struct response busy[] = {{.status = 8}, {.status = 0x28}, {.response = 5}};
     struct virtio_descriptor table;
     enum status outcome = STATUS_OK;
@@ -207,17 +195,5 @@ static void test_scsi_busy_disk_is_retried_after_growing_delays(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_scsi_busy_disk_is_retried_after_growing_delays, begin),
-        cmocka_unit_test_setup(test_scsi_sector_numbers_have_64_bits, begin),
-        cmocka_unit_test_setup(test_scsi_limits_of_controller_and_disk_are_honoured, begin),
-        cmocka_unit_test_setup(test_scsi_unusable_disks_are_refused, begin),
-        cmocka_unit_test_setup(test_scsi_transient_errors_are_retried_within_a_bound, begin),
-        cmocka_unit_test_setup(test_scsi_other_errors_fail_at_once, begin),
-        cmocka_unit_test_setup(test_scsi_flush_is_retried_only_if_it_did_not_run, begin),
-        cmocka_unit_test_setup(test_scsi_reset_or_removed_disk_restarts_the_node, begin),
-        cmocka_unit_test_setup(test_scsi_events_restart_the_node_if_they_may_concern_its_disk,
-                               begin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,8 @@
 /* The watchdog drivers on boards that QEMU does not emulate, and with bad ACPI tables. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "drivers/processor.h"
+#include "tests/unit/support/test.h"
 
 enum { PORTS = 0x400, MEMORY = 0x1000 };
 
@@ -127,9 +122,8 @@ static void add_table(void)
     board.table_bytes = 68 + sizeof actions;
 }
 
-static void test_tco_of_recent_chipset_runs_and_stops(void **state)
+TEST(test_tco_of_recent_chipset_runs_and_stops, set_up)
 {
-    (void)state;
     add_recent_chipset();
     watchdog_start();
     assert_string_equal(watchdog_name(), "tco");
@@ -140,9 +134,8 @@ static void test_tco_of_recent_chipset_runs_and_stops(void **state)
     assert_int_equal(board.ports[8], 0x1800);
 }
 
-static void test_tco_that_may_not_reboot_counts_as_none(void **state)
+TEST(test_tco_that_may_not_reboot_counts_as_none, set_up)
 {
-    (void)state;
     add_recent_chipset();
     board.stuck[8] = 1;
     watchdog_start();
@@ -150,9 +143,8 @@ static void test_tco_that_may_not_reboot_counts_as_none(void **state)
     assert_true(board.ports[8] & 0x800);
 }
 
-static void test_wdat_is_preferred_and_preserves_other_bits(void **state)
+TEST(test_wdat_is_preferred_and_preserves_other_bits, set_up)
 {
-    (void)state;
     add_recent_chipset();
     add_table();
     board.memory = 0xabcdff01;
@@ -166,9 +158,8 @@ static void test_wdat_is_preferred_and_preserves_other_bits(void **state)
     assert_int_equal(board.memory, 0xabcd0001 | 8 << 8);
 }
 
-static void test_wdat_with_a_bad_field_is_not_executed(void **state)
+TEST(test_wdat_with_a_bad_field_is_not_executed, set_up)
 {
-    (void)state;
     static const uint8_t changes[][2] = {{52, 40}, {57, 9}, {60, 0},  {64, 5}, {67, 1},
                                          {68, 2},  {69, 4}, {72, 2},  {74, 8}, {75, 0},
                                          {75, 4},  {78, 1}, {100, 4}, {140, 2}};
@@ -191,9 +182,8 @@ static unsigned count_feeds_in_10_s(void)
     return board.writes;
 }
 
-static void test_watchdog_is_fed_each_second_unless_starved(void **state)
+TEST(test_watchdog_is_fed_each_second_unless_starved, set_up)
 {
-    (void)state;
     add_table();
     assert_int_equal(count_feeds_in_10_s(), 0);
     watchdog_start();
@@ -206,12 +196,5 @@ static void test_watchdog_is_fed_each_second_unless_starved(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_tco_of_recent_chipset_runs_and_stops, set_up),
-        cmocka_unit_test_setup(test_tco_that_may_not_reboot_counts_as_none, set_up),
-        cmocka_unit_test_setup(test_wdat_is_preferred_and_preserves_other_bits, set_up),
-        cmocka_unit_test_setup(test_wdat_with_a_bad_field_is_not_executed, set_up),
-        cmocka_unit_test_setup(test_watchdog_is_fed_each_second_unless_starved, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Which broadcast and multicast a node lets pass, and what it reports
  * (drivers/net/world_groups.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/world_groups.c"
+
+#include "tests/unit/support/test.h"
 
 enum { PORT = 53, GROUP_PORT = 54, DATAGRAM_BYTES = 42 };
 
@@ -71,9 +67,8 @@ static void assert_no_part_counts(size_t whole_bytes)
     assert_int_equal(sent_count, 0);
 }
 
-static void test_world_groups_pass_only_what_was_asked_for(void **state)
+TEST(test_world_groups_pass_only_what_was_asked_for, subscribe)
 {
-    (void)state;
     assert_false(passes(usual.broadcast, GROUP_PORT, 0));
     assert_false(passes(usual.groups[0], PORT, 0));
     assert_false(passes(all_routers, GROUP_PORT, 0));
@@ -83,18 +78,16 @@ static void test_world_groups_pass_only_what_was_asked_for(void **state)
     assert_no_part_counts(DATAGRAM_BYTES);
 }
 
-static void test_world_groups_fragments_follow_their_first_one(void **state)
+TEST(test_world_groups_fragments_follow_their_first_one, subscribe)
 {
-    (void)state;
     assert_false(passes(usual.broadcast, GROUP_PORT, IPV4_FRAGMENT_MORE));
     assert_false(passes(usual.broadcast, PORT, 1));
     assert_true(passes(usual.broadcast, PORT, IPV4_FRAGMENT_MORE));
     assert_true(passes(usual.broadcast, 0, 1));
 }
 
-static void test_world_groups_only_changes_are_reported(void **state)
+TEST(test_world_groups_only_changes_are_reported, subscribe)
 {
-    (void)state;
     struct frame_filter fewer = usual;
     fewer.group_count = 1;
     assert_int_equal(set(&fewer, 0), 0);
@@ -102,9 +95,8 @@ static void test_world_groups_only_changes_are_reported(void **state)
     assert_int_equal(sent[IPV6_CONTENT + MLD_ALERT_BYTES], MLD_DONE);
 }
 
-static void test_world_groups_an_intact_mld_query_is_answered(void **state)
+TEST(test_world_groups_an_intact_mld_query_is_answered, subscribe)
 {
-    (void)state;
     uint8_t *message = frame + IPV6_CONTENT + MLD_ALERT_BYTES;
     memcpy(frame, sent, sent_bytes);
     memset(message, 0, MLD_BYTES);
@@ -117,9 +109,8 @@ static void test_world_groups_an_intact_mld_query_is_answered(void **state)
     assert_memory_equal(sent + IPV6_DESTINATION, usual.groups[1], GROUP_BYTES);
 }
 
-static void test_world_groups_a_malformed_filter_changes_nothing(void **state)
+TEST(test_world_groups_a_malformed_filter_changes_nothing, subscribe)
 {
-    (void)state;
     assert_int_equal(set(&usual, 1), -1);
     assert_int_equal(set(&(struct frame_filter){.group_count = 255}, 0), -1);
     assert_int_equal(set(&(struct frame_filter){.port_count = 255}, 0), -1);
@@ -129,13 +120,5 @@ static void test_world_groups_a_malformed_filter_changes_nothing(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup(name, subscribe)
-    const struct CMUnitTest tests[] = {
-        TEST(test_world_groups_pass_only_what_was_asked_for),
-        TEST(test_world_groups_fragments_follow_their_first_one),
-        TEST(test_world_groups_only_changes_are_reported),
-        TEST(test_world_groups_an_intact_mld_query_is_answered),
-        TEST(test_world_groups_a_malformed_filter_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* What a node lets pass of the world's IPv6, and what it says itself (drivers/net/world_ipv6.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/world_ipv6.c"
+
+#include "tests/unit/support/test.h"
 
 #define OWN_END 0x50, 0x54, 0, 0xff, 0xfe, 1, 2, 3
 
@@ -77,9 +73,8 @@ static int let_world_speak(void **state)
     return leaves() == WORLD_IPV6_LEAVES_FIRST ? 0 : -1;
 }
 
-static void test_world_ipv6_that_has_said_nothing_gets_nothing(void **state)
+TEST(test_world_ipv6_that_has_said_nothing_gets_nothing, let_world_speak)
 {
-    (void)state;
     memset(&world, 0, sizeof world);
     make_datagram(other, own);
     assert_int_equal(fate(), WORLD_IPV6_DROPPED);
@@ -87,9 +82,8 @@ static void test_world_ipv6_that_has_said_nothing_gets_nothing(void **state)
     assert_false(world_ipv6_announce(&world, 0, node, frame));
 }
 
-static void test_world_ipv6_gets_only_what_is_for_its_addresses(void **state)
+TEST(test_world_ipv6_gets_only_what_is_for_its_addresses, let_world_speak)
 {
-    (void)state;
     make_datagram(other, own);
     assert_int_equal(fate(), WORLD_IPV6_PASSES);
     frame_bytes--;
@@ -106,9 +100,8 @@ static void test_world_ipv6_gets_only_what_is_for_its_addresses(void **state)
     assert_int_equal(fate(), WORLD_IPV6_DROPPED);
 }
 
-static void test_world_ipv6_cannot_speak_for_others_or_as_a_router(void **state)
+TEST(test_world_ipv6_cannot_speak_for_others_or_as_a_router, let_world_speak)
 {
-    (void)state;
     make_datagram(other, own);
     assert_int_equal(leaves(), WORLD_IPV6_REFUSED);
     make_neighbours(own, all_nodes, NEIGHBOUR_ADVERTISEMENT, other, hardware);
@@ -128,18 +121,16 @@ static void test_world_ipv6_cannot_speak_for_others_or_as_a_router(void **state)
     assert_int_equal(leaves(), WORLD_IPV6_REFUSED);
 }
 
-static void test_world_ipv6_is_renamed_where_it_has_the_node_s_hardware(void **state)
+TEST(test_world_ipv6_is_renamed_where_it_has_the_node_s_hardware, let_world_speak)
 {
-    (void)state;
     make_neighbours(own, group, NEIGHBOUR_QUESTION, other, hardware);
     world_ipv6_rename(frame, node);
     assert_memory_equal(frame + IPV6_CONTENT + 26, node, sizeof node);
     assert_int_equal(sum_of(frame, frame + IPV6_CONTENT, 32), 0xffff);
 }
 
-static void test_world_ipv6_questions_are_answered_by_the_node(void **state)
+TEST(test_world_ipv6_questions_are_answered_by_the_node, let_world_speak)
 {
-    (void)state;
     uint8_t answer[WORLD_IPV6_FRAME_BYTES];
     make_neighbours(other, group, NEIGHBOUR_QUESTION, not_yet, node);
     assert_int_equal(fate(), WORLD_IPV6_DROPPED);
@@ -159,9 +150,8 @@ static void test_world_ipv6_questions_are_answered_by_the_node(void **state)
     assert_memory_equal(answer + IPV6_CONTENT + 16, group, sizeof group);
 }
 
-static void test_world_ipv6_hears_routers_only_when_they_have_news_or_it_asks(void **state)
+TEST(test_world_ipv6_hears_routers_only_when_they_have_news_or_it_asks, let_world_speak)
 {
-    (void)state;
     assert_int_equal(advertisement(200, 1, 200), WORLD_IPV6_PASSES);
     assert_int_equal(advertisement(200, 1, 200), WORLD_IPV6_DROPPED);
     assert_int_equal(advertisement(200, 1, 190), WORLD_IPV6_DROPPED);
@@ -178,9 +168,8 @@ static void test_world_ipv6_hears_routers_only_when_they_have_news_or_it_asks(vo
     assert_int_equal(advertisement(12, 2, 0), WORLD_IPV6_PASSES); /* it could not ask in time */
 }
 
-static void test_world_ipv6_of_any_frame_nothing_outside_is_read(void **state)
+TEST(test_world_ipv6_of_any_frame_nothing_outside_is_read, let_world_speak)
 {
-    (void)state;
     static const uint8_t kinds[] = {0, 1, 44, 58, 130, 133, 134, 135, 136};
     uint8_t answer[WORLD_IPV6_FRAME_BYTES];
     unsigned seed = 1;
@@ -212,15 +201,5 @@ static void test_world_ipv6_of_any_frame_nothing_outside_is_read(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup(name, let_world_speak)
-    const struct CMUnitTest tests[] = {
-        TEST(test_world_ipv6_that_has_said_nothing_gets_nothing),
-        TEST(test_world_ipv6_gets_only_what_is_for_its_addresses),
-        TEST(test_world_ipv6_cannot_speak_for_others_or_as_a_router),
-        TEST(test_world_ipv6_is_renamed_where_it_has_the_node_s_hardware),
-        TEST(test_world_ipv6_questions_are_answered_by_the_node),
-        TEST(test_world_ipv6_hears_routers_only_when_they_have_news_or_it_asks),
-        TEST(test_world_ipv6_of_any_frame_nothing_outside_is_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

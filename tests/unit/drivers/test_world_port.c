@@ -1,10 +1,4 @@
 /* What a node does with the world's frames around a move (drivers/net/world_port.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "drivers/entropy.h"
 #include "drivers/ethernet.h"
@@ -15,6 +9,7 @@
 #include "drivers/nic/card.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
+#include "tests/unit/support/test.h"
 
 #define WORLD_MAC 0x52, 0x54, 0, 1, 2, 3
 #define WORLD_IDENTIFIER 0x50, 0x54, 0, 0xff, 0xfe, 1, 2, 3
@@ -132,9 +127,8 @@ static bool is_ipv6_reported(const uint8_t *source, const uint8_t *destination, 
     return is_reported();
 }
 
-static void test_world_port_former_leader_reports_unicast_frames(void **state)
+TEST(test_world_port_former_leader_reports_unicast_frames, step_down)
 {
-    (void)state;
     make_syn(boot.world_address, OPEN_PORT);
     assert_true(is_reported());
     assert_true(is_ipv6_reported(other_ipv6, world_ipv6, IPV4_PROTOCOL_TCP));
@@ -147,9 +141,8 @@ static void test_world_port_former_leader_reports_unicast_frames(void **state)
 }
 
 /* A reset from the world's MAC address would teach the switch the wrong port. */
-static void test_world_port_former_leader_bars_a_port_silently(void **state)
+TEST(test_world_port_former_leader_bars_a_port_silently, step_down)
 {
-    (void)state;
     make_syn(boot.world_address, WORLD_PLAIN_PORT);
     assert_false(is_reported());
     assert_int_equal(sent, 0);
@@ -159,9 +152,8 @@ static void test_world_port_former_leader_bars_a_port_silently(void **state)
     assert_int_equal(sent, 1);
 }
 
-static void test_world_port_unknown_ipv6_addresses_pass_only_at_a_resume(void **state)
+TEST(test_world_port_unknown_ipv6_addresses_pass_only_at_a_resume, step_down)
 {
-    (void)state;
     world_port_hold(true);
     assert_true(is_ipv6_reported(other_ipv6, world_ipv6, IPV4_PROTOCOL_UDP));
     assert_false(is_ipv6_reported(other_ipv6, world_ipv6, IPV6_PROTOCOL_ICMP));
@@ -224,18 +216,16 @@ static unsigned try_sending(void)
     return passed | (unsigned)is_sent() << 6;
 }
 
-static void test_world_port_offline_sends_only_answers_of_ssh(void **state)
+TEST(test_world_port_offline_sends_only_answers_of_ssh, step_down)
 {
-    (void)state;
     world_port_hold(true);
     assert_int_equal(try_sending(), 0x7f);
     lead_offline();
     assert_int_equal(try_sending(), 1);
 }
 
-static void test_world_port_offline_receives_only_ssh(void **state)
+TEST(test_world_port_offline_receives_only_ssh, step_down)
 {
-    (void)state;
     lead_offline();
     make_syn(boot.world_address, WORLD_SSH_PORT);
     assert_true(is_reported());
@@ -248,13 +238,5 @@ static void test_world_port_offline_receives_only_ssh(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup(name, step_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_world_port_former_leader_reports_unicast_frames),
-        TEST(test_world_port_former_leader_bars_a_port_silently),
-        TEST(test_world_port_unknown_ipv6_addresses_pass_only_at_a_resume),
-        TEST(test_world_port_offline_sends_only_answers_of_ssh),
-        TEST(test_world_port_offline_receives_only_ssh),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* Which frames pass between a world and its VLAN (drivers/net/world_vlan.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): metal code is in no host library */
 #include "drivers/net/world_vlan.c"
+
+#include "tests/unit/support/test.h"
 
 enum { BYTES = ETHERNET_HEADER_BYTES + IPV4_HEADER_BYTES_MIN, TAGGED = BYTES + ETHERNET_TAG_BYTES };
 
@@ -38,9 +34,8 @@ static enum world_vlan_kind receive(uint16_t control, uint8_t *plain)
     return world_vlan_untag(&vlan, tag(control, plain), sizeof frame);
 }
 
-static void test_world_vlan_the_world_sends_only_within_the_subnet(void **state)
+TEST(test_world_vlan_the_world_sends_only_within_the_subnet)
 {
-    (void)state;
     assert_true(world_vlan_may_send(&vlan, packet(own, device), BYTES));
     const uint8_t *refused[][2] = {{own, client}, {first, device}, {device, subnet}};
     for (unsigned i = 0; i < sizeof refused / sizeof *refused; i++) {
@@ -50,9 +45,8 @@ static void test_world_vlan_the_world_sends_only_within_the_subnet(void **state)
     assert_false(world_vlan_applies(&vlan, packet(first, client), BYTES));
 }
 
-static void test_world_vlan_only_the_node_adds_a_tag(void **state)
+TEST(test_world_vlan_only_the_node_adds_a_tag)
 {
-    (void)state;
     assert_true(world_vlan_applies(&vlan, tag(20, packet(own, device)), TAGGED));
     assert_false(world_vlan_may_send(&vlan, frame, TAGGED));
     assert_int_equal(world_vlan_tag(&vlan, packet(first, client), BYTES), BYTES);
@@ -61,27 +55,24 @@ static void test_world_vlan_only_the_node_adds_a_tag(void **state)
     assert_memory_equal(frame + 12, "\x81\0\0\x14\x08\0", 6);
 }
 
-static void test_world_vlan_only_the_owners_id_is_received(void **state)
+TEST(test_world_vlan_only_the_owners_id_is_received)
 {
-    (void)state;
     assert_int_equal(receive(0xe000 | 20, packet(device, own)), WORLD_VLAN_UNICAST);
     assert_int_equal(receive(21, packet(device, own)), WORLD_VLAN_DROP);
     assert_int_equal(receive(20, tag(20, packet(device, own))), WORLD_VLAN_DROP);
     assert_int_equal(world_vlan_untag(&vlan, packet(device, own), TAGGED), WORLD_VLAN_DROP);
 }
 
-static void test_world_vlan_only_the_subnet_is_received(void **state)
+TEST(test_world_vlan_only_the_subnet_is_received)
 {
-    (void)state;
     assert_int_equal(receive(20, packet(device, subnet)), WORLD_VLAN_BROADCAST);
     assert_int_equal(receive(20, packet(device, first)), WORLD_VLAN_DROP);
     assert_int_equal(receive(20, packet(client, own)), WORLD_VLAN_DROP);
     assert_int_equal(receive(20, packet(own, own)), WORLD_VLAN_DROP);
 }
 
-static void test_world_vlan_tcp_fragments_and_truncated_frames_are_dropped(void **state)
+TEST(test_world_vlan_tcp_fragments_and_truncated_frames_are_dropped)
 {
-    (void)state;
     packet(device, own)[IPV4_PROTOCOL] = IPV4_PROTOCOL_TCP;
     ethernet_write16(frame + IPV4_FRAGMENT, IPV4_FRAGMENT_MORE);
     assert_int_equal(receive(20, frame), WORLD_VLAN_DROP);
@@ -93,12 +84,5 @@ static void test_world_vlan_tcp_fragments_and_truncated_frames_are_dropped(void 
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_world_vlan_the_world_sends_only_within_the_subnet),
-        cmocka_unit_test(test_world_vlan_only_the_node_adds_a_tag),
-        cmocka_unit_test(test_world_vlan_only_the_owners_id_is_received),
-        cmocka_unit_test(test_world_vlan_only_the_subnet_is_received),
-        cmocka_unit_test(test_world_vlan_tcp_fragments_and_truncated_frames_are_dropped),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,19 +1,13 @@
 /* A host that fails to flush may show what it never wrote until the power goes. A node that started
  * again meanwhile had taken that for durable, and told others so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "tests/unit/support/log_bench.h"
+#include "tests/unit/support/test.h"
 
 enum { ENTRIES = 40, BYTES = 3000 };
 
-static void test_log_that_a_failed_flush_left_behind_is_written_again(void **state)
+TEST(test_log_that_a_failed_flush_left_behind_is_written_again)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct bench *bench = bench_make(seed);
         append_many(bench, 2, 3, 1, BYTES);
@@ -40,8 +34,5 @@ static void test_log_that_a_failed_flush_left_behind_is_written_again(void **sta
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_log_that_a_failed_flush_left_behind_is_written_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,18 +1,12 @@
 /* A lent thread's registers come from the world's memory, so they may have any content. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "kernel/cores/context.h"
+#include "tests/unit/support/test.h"
 
-static void test_core_context_of_any_content_is_loadable_and_unprivileged(void **state)
+TEST(test_core_context_of_any_content_is_loadable_and_unprivileged)
 {
-    (void)state;
     for (int byte = 0; byte < 256; byte++) {
         struct core_context context;
         memset(&context, byte, sizeof context);
@@ -28,9 +22,8 @@ static void test_core_context_of_any_content_is_loadable_and_unprivileged(void *
     }
 }
 
-static void test_core_context_keeps_each_valid_register(void **state)
+TEST(test_core_context_keeps_each_valid_register)
 {
-    (void)state;
     struct core_context before = {0}, after = {0};
     for (size_t i = 0; i < sizeof before.program; i += 8) {
         ((uint8_t *)&before.program)[i] = (uint8_t)(i + 1);
@@ -44,9 +37,5 @@ static void test_core_context_keeps_each_valid_register(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_core_context_of_any_content_is_loadable_and_unprivileged),
-        cmocka_unit_test(test_core_context_keeps_each_valid_register),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The queue of kernel/cores/jobs.c, with threads for cores. */
 #include <pthread.h>
 #include <semaphore.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "kernel/cores/jobs.c" // NOLINT(bugprone-suspicious-include): not in the portable library
+
+#include "tests/unit/support/test.h"
 
 enum { CORES = 3 };
 
@@ -55,18 +51,16 @@ static int set_up(void **state)
     return sem_init(&ran, 0, 0);
 }
 
-static void test_jobs_with_one_core_are_absent(void **state)
+TEST(test_jobs_with_one_core_are_absent)
 {
-    (void)state;
     struct machine single = {0};
     online = 1;
     jobs_attach(&single);
     assert_true(single.job_submit == NULL);
 }
 
-static void test_jobs_oldest_runs_first_and_reclaimed_never(void **state)
+TEST(test_jobs_oldest_runs_first_and_reclaimed_never, set_up)
 {
-    (void)state;
     struct machine_job newer = {.run = reclaim_itself}, older = newer;
     machine.job_submit(NULL, &newer);
     machine.job_submit(NULL, &older);
@@ -88,9 +82,8 @@ static void *core_main(void *wake)
 }
 
 /* A lost wake-up makes it hang. */
-static void test_jobs_in_a_race_run_once_or_are_reclaimed(void **state)
+TEST(test_jobs_in_a_race_run_once_or_are_reclaimed, set_up)
 {
-    (void)state;
     pthread_t threads[CORES];
     for (unsigned core = 1; core < CORES; core++) {
         assert_int_equal(pthread_create(&threads[core], NULL, core_main, &wakes[core]), 0);
@@ -122,10 +115,5 @@ static void test_jobs_in_a_race_run_once_or_are_reclaimed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_jobs_with_one_core_are_absent),
-        cmocka_unit_test_setup(test_jobs_oldest_runs_first_and_reclaimed_never, set_up),
-        cmocka_unit_test_setup(test_jobs_in_a_race_run_once_or_are_reclaimed, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The log (kernel/log.c) never waits for a slow serial port, and says what it drops. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "kernel/log.c" /* NOLINT(bugprone-suspicious-include): metal code is in no host library */
+
+#include "tests/unit/support/test.h"
 
 enum { FIFO_BYTES = 16, BYTE_NS = 86806, LINES = 2000 };
 
@@ -79,9 +75,8 @@ static unsigned count_lines(void)
     return count;
 }
 
-static void test_log_lines_pass_a_slow_port_in_order_without_a_wait(void **state)
+TEST(test_log_lines_pass_a_slow_port_in_order_without_a_wait, set_up)
 {
-    (void)state;
     for (unsigned line = 0; line < LINES; line++) {
         log_format(LOG_INFO, "%060u", line);
         drain_to(line * 60ull); /* never all, so that the ring wraps */
@@ -91,9 +86,8 @@ static void test_log_lines_pass_a_slow_port_in_order_without_a_wait(void **state
     assert_int_equal(waits, 0);
 }
 
-static void test_log_full_ring_keeps_warnings_and_counts_the_rest(void **state)
+TEST(test_log_full_ring_keeps_warnings_and_counts_the_rest, set_up)
 {
-    (void)state;
     char notice[100];
     for (unsigned line = 0; line < LINES; line++) {
         log_format(LOG_INFO, "%060u", line);
@@ -106,9 +100,8 @@ static void test_log_full_ring_keeps_warnings_and_counts_the_rest(void **state)
     assert_int_equal(waits, 0);
 }
 
-static void test_log_stuck_port_lets_the_loop_sleep_and_the_screen_work(void **state)
+TEST(test_log_stuck_port_lets_the_loop_sleep_and_the_screen_work, set_up)
 {
-    (void)state;
     fifo_empty_ns = UINT64_MAX;
     log_line(LOG_WARNING, "first");
     log_line(LOG_WARNING, "second");
@@ -123,10 +116,5 @@ static void test_log_stuck_port_lets_the_loop_sleep_and_the_screen_work(void **s
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_log_lines_pass_a_slow_port_in_order_without_a_wait, set_up),
-        cmocka_unit_test_setup(test_log_full_ring_keeps_warnings_and_counts_the_rest, set_up),
-        cmocka_unit_test_setup(test_log_stuck_port_lets_the_loop_sleep_and_the_screen_work, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

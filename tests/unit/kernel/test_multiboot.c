@@ -1,16 +1,12 @@
 /* What a boot loader tells (kernel/boot_info.h, kernel/multiboot.h): taken if it is whole, refused
  * if it reaches out of its table. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
 #include "kernel/boot_info.c"
 #include "kernel/multiboot.c"
+
+#include "tests/unit/support/test.h"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 static uint8_t table[512];
@@ -43,9 +39,8 @@ static enum status read_table(void)
     return multiboot_read(table, table_end, &info);
 }
 
-static void test_multiboot_memory_module_root_and_screen_are_taken(void **state)
+TEST(test_multiboot_memory_module_root_and_screen_are_taken, set_up)
 {
-    (void)state;
     const struct {
         struct memory_map_tag front;
         struct memory_entry entries[3];
@@ -73,9 +68,8 @@ static void test_multiboot_memory_module_root_and_screen_are_taken(void **state)
 }
 
 /* Firmware's map may have holes, overlaps and any order. */
-static void test_multiboot_memory_that_touches_is_joined(void **state)
+TEST(test_multiboot_memory_that_touches_is_joined, set_up)
 {
-    (void)state;
     boot_info_add_ram(&info, 0x1000, 0x2000);
     boot_info_add_ram(&info, 0x4000, 0x5000);
     boot_info_add_ram(&info, 0x9000, 0x8000);
@@ -86,9 +80,8 @@ static void test_multiboot_memory_that_touches_is_joined(void **state)
     assert_int_equal(info.ram[0].end, 0x5000);
 }
 
-static void test_multiboot_of_too_many_pieces_the_largest_stay(void **state)
+TEST(test_multiboot_of_too_many_pieces_the_largest_stay, set_up)
 {
-    (void)state;
     for (uint64_t at = 0; at < BOOT_RAM_RANGES_MAX; at++) {
         boot_info_add_ram(&info, at << 20, (at << 20) + 0x2000);
     }
@@ -98,9 +91,8 @@ static void test_multiboot_of_too_many_pieces_the_largest_stay(void **state)
     assert_int_equal(info.ram[BOOT_RAM_RANGES_MAX - 1].end, 1ull << 42);
 }
 
-static void test_multiboot_tag_that_reaches_out_is_refused(void **state)
+TEST(test_multiboot_tag_that_reaches_out_is_refused, set_up)
 {
-    (void)state;
     const uint32_t module[] = {0x5000, 0x51c8, 0};
     tag(TAG_MODULE, module, sizeof module);
     uint32_t bytes = sizeof table;
@@ -108,9 +100,8 @@ static void test_multiboot_tag_that_reaches_out_is_refused(void **state)
     assert_int_equal(read_table(), STATUS_CORRUPT);
 }
 
-static void test_multiboot_tag_too_short_for_its_content_is_refused(void **state)
+TEST(test_multiboot_tag_too_short_for_its_content_is_refused, set_up)
 {
-    (void)state;
     static const uint32_t types[] = {TAG_MODULE, TAG_MEMORY_MAP, TAG_DISPLAY};
     for (unsigned at = 0; at < sizeof types / sizeof types[0]; at++) {
         set_up(state);
@@ -119,22 +110,13 @@ static void test_multiboot_tag_too_short_for_its_content_is_refused(void **state
     }
 }
 
-static void test_multiboot_table_without_an_end_is_refused(void **state)
+TEST(test_multiboot_table_without_an_end_is_refused, set_up)
 {
-    (void)state;
     tag(1, "eidolon", 8);
     assert_int_equal(multiboot_read(table, table_end, &info), STATUS_CORRUPT);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_multiboot_memory_module_root_and_screen_are_taken, set_up),
-        cmocka_unit_test_setup(test_multiboot_memory_that_touches_is_joined, set_up),
-        cmocka_unit_test_setup(test_multiboot_of_too_many_pieces_the_largest_stay, set_up),
-        cmocka_unit_test_setup(test_multiboot_tag_that_reaches_out_is_refused, set_up),
-        cmocka_unit_test_setup(test_multiboot_tag_too_short_for_its_content_is_refused, set_up),
-        cmocka_unit_test_setup(test_multiboot_table_without_an_end_is_refused, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,6 @@
 /* What the kernel does for programs beside a world's own code (kernel/programs.h): whatever stands in
  * the world's tables, a program gets at most what they say and nothing of anybody else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi_defects.h"
 #include "include/abi_overlap.h"
@@ -14,6 +8,7 @@
 #include "kernel/programs.h"
 #include "kernel/trap.h"
 #include "tests/unit/kernel/programs_world.h"
+#include "tests/unit/support/test.h"
 
 enum { ROOT = WORLD_HEAP + 1, TABLES = WORLD_HEAP + 2, DATA = WORLD_HEAP + 100 };
 
@@ -61,9 +56,8 @@ static void assert_refused(uint64_t address, enum programs_access access)
     assert_string_equal(world_stopped, "");
 }
 
-static void test_programs_see_a_page_with_the_rights_of_its_entry(void **state)
+TEST(test_programs_see_a_page_with_the_rights_of_its_entry, set_up, tear_down)
 {
-    (void)state;
     programs_world_map(ROOT, HIGH, DATA, ABI_ENTRY_WRITABLE | ABI_ENTRY_NO_EXECUTE, &tables);
     programs_world_map(ROOT, 0x400000, DATA + 1, 0, &tables);
     uint8_t *page = programs_world_page(DATA);
@@ -76,9 +70,8 @@ static void test_programs_see_a_page_with_the_rights_of_its_entry(void **state)
     assert_refused(HIGH + ABI_PAGE_BYTES, ACCESS_READ);
 }
 
-static void test_programs_write_again_behind_each_epoch_and_only_then(void **state)
+TEST(test_programs_write_again_behind_each_epoch_and_only_then, set_up, tear_down)
 {
-    (void)state;
     programs_world_map(ROOT, HIGH, DATA, ABI_ENTRY_WRITABLE, &tables);
     programs_world_map(ROOT, HIGH + ABI_OWN_END, DATA, ABI_ENTRY_WRITABLE, &tables);
     for (unsigned epoch = 0; epoch < 3; epoch++) {
@@ -89,9 +82,8 @@ static void test_programs_write_again_behind_each_epoch_and_only_then(void **sta
     }
 }
 
-static void test_programs_wait_when_the_epoch_is_full(void **state)
+TEST(test_programs_wait_when_the_epoch_is_full, set_up, tear_down)
 {
-    (void)state;
     for (uint32_t i = 0; i < WORLD_DIRTY_MAX; i++) {
         programs_world_map(ROOT, HIGH + i * ABI_PAGE_BYTES, DATA + i, ABI_ENTRY_WRITABLE, &tables);
     }
@@ -108,9 +100,8 @@ static void test_programs_wait_when_the_epoch_is_full(void **state)
 }
 
 /* The receive ring, the page of facts, the own code: none of them can stand in a space. */
-static void test_programs_are_shown_pages_of_the_heap_alone(void **state)
+TEST(test_programs_are_shown_pages_of_the_heap_alone, set_up, tear_down)
 {
-    (void)state;
     static const uint32_t pages[] = {0, 256, WORLD_OWN_FIRST, WORLD_HEAP - 1, WORLD_PAGES};
     for (unsigned i = 0; i < sizeof pages / sizeof pages[0]; i++) {
         programs_world_map(ROOT, HIGH, pages[i], ABI_ENTRY_WRITABLE, &tables);
@@ -118,9 +109,8 @@ static void test_programs_are_shown_pages_of_the_heap_alone(void **state)
     }
 }
 
-static void test_programs_entry_with_an_unknown_bit_shows_nothing(void **state)
+TEST(test_programs_entry_with_an_unknown_bit_shows_nothing, set_up, tear_down)
 {
-    (void)state;
     static const unsigned bits[] = {2, 3, 4, 5, 6, 7, 8, 52, 62};
     for (unsigned i = 0; i < sizeof bits / sizeof bits[0]; i++) {
         programs_world_map(ROOT, HIGH, DATA, 1ull << bits[i], &tables);
@@ -143,9 +133,8 @@ static void assert_refused_to_program(uint64_t address, enum programs_access acc
     assert_refused(address, access);
 }
 
-static void test_programs_overlap_with_data_that_the_world_sees_in_the_window(void **state)
+TEST(test_programs_overlap_with_data_that_the_world_sees_in_the_window, set_up, tear_down)
 {
-    (void)state;
     const uint64_t window = ABI_OVERLAP_WINDOW + ABI_IMAGE_BASE;
     world_registers.isolated = 1;
     assert_int_equal(call(ABI_CALL_OVERLAP, 0, 0, 0), 1);
@@ -162,26 +151,23 @@ static void test_programs_overlap_with_data_that_the_world_sees_in_the_window(vo
     assert_ptr_equal(programs_world_touch(window, ACCESS_READ), programs_world_page(DATA + 2));
 }
 
-static void test_programs_do_not_overlap_without_the_mark(void **state)
+TEST(test_programs_do_not_overlap_without_the_mark, set_up, tear_down)
 {
-    (void)state;
     world_registers.isolated = 1;
     map_overlapping(0);
     assert_refused_to_program(ABI_IMAGE_BASE, ACCESS_READ);
     assert_refused(ABI_OVERLAP_WINDOW + 0x400000, ACCESS_READ);
 }
 
-static void test_programs_that_overlap_do_not_run_without_isolation(void **state)
+TEST(test_programs_that_overlap_do_not_run_without_isolation, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(call(ABI_CALL_OVERLAP, 0, 0, 0), 0);
     map_overlapping(ABI_ENTRY_OVERLAPS);
     assert_refused(0x400000, ACCESS_EXECUTE);
 }
 
-static void test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses(void **state)
+TEST(test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses, set_up, tear_down)
 {
-    (void)state;
     programs_world_map(ROOT, ABI_OWN_END - ABI_PAGE_BYTES, DATA, 0, &tables);
     programs_world_map(ROOT, ABI_PROGRAMS_END, DATA, 0, &tables);
     programs_world_map(ROOT, ABI_OWN_END, DATA, 0, &tables);
@@ -190,9 +176,8 @@ static void test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses
     assert_non_null(programs_world_touch(ABI_OWN_END, ACCESS_READ));
 }
 
-static void test_programs_see_a_changed_entry_once_it_is_forgotten(void **state)
+TEST(test_programs_see_a_changed_entry_once_it_is_forgotten, set_up, tear_down)
 {
-    (void)state;
     programs_world_map(ROOT, HIGH, DATA, 0, &tables);
     assert_non_null(programs_world_touch(HIGH, ACCESS_READ));
     programs_world_map(ROOT, HIGH, DATA + 1, 0, &tables);
@@ -200,9 +185,8 @@ static void test_programs_see_a_changed_entry_once_it_is_forgotten(void **state)
     assert_ptr_equal(programs_world_touch(HIGH, ACCESS_READ), programs_world_page(DATA + 1));
 }
 
-static void test_programs_tables_of_a_takeover_count_at_once(void **state)
+TEST(test_programs_tables_of_a_takeover_count_at_once, set_up, tear_down)
 {
-    (void)state;
     programs_world_map(ROOT, HIGH, DATA, 0, &tables);
     assert_non_null(programs_world_touch(HIGH, ACCESS_READ));
     programs_world_map(ROOT, HIGH, DATA + 1, 0, &tables); /* by another node */
@@ -213,9 +197,8 @@ static void test_programs_tables_of_a_takeover_count_at_once(void **state)
 /* --- Faults --- */
 
 /* A program hands over 2^63, and the world's own code touches it. */
-static void test_programs_address_that_is_none_leads_own_code_to_its_handler(void **state)
+TEST(test_programs_address_that_is_none_leads_own_code_to_its_handler, set_up, tear_down)
 {
-    (void)state;
     static const uint64_t vectors[] = {TRAP_VECTOR_STACK, TRAP_VECTOR_PROTECTION};
     for (unsigned i = 0; i < 2; i++) {
         const struct user_exit exit = {.vector = vectors[i]};
@@ -229,9 +212,8 @@ static void test_programs_address_that_is_none_leads_own_code_to_its_handler(voi
     }
 }
 
-static void test_programs_fault_before_the_last_was_taken_stops_the_world(void **state)
+TEST(test_programs_fault_before_the_last_was_taken_stops_the_world, set_up, tear_down)
 {
-    (void)state;
     const struct user_exit exit = {.vector = 6};
     assert_true(programs_handle(NULL, &world_registers, &exit));
     world_registers.rip = 0x500000; /* its handler is not there */
@@ -240,9 +222,8 @@ static void test_programs_fault_before_the_last_was_taken_stops_the_world(void *
     assert_non_null(strstr(world_stopped, "0x500000"));
 }
 
-static void test_programs_trap_comes_again_when_the_epoch_is_full(void **state)
+TEST(test_programs_trap_comes_again_when_the_epoch_is_full, set_up, tear_down)
 {
-    (void)state;
     static const struct {
         uint8_t code[2];
         uint64_t vector, rip, repeated_at;
@@ -264,9 +245,8 @@ static void test_programs_trap_comes_again_when_the_epoch_is_full(void **state)
     }
 }
 
-static void test_programs_defect_of_own_code_is_nobody_elses(void **state)
+TEST(test_programs_defect_of_own_code_is_nobody_elses, set_up, tear_down)
 {
-    (void)state;
     world_registers.rip = OWN_ADDRESS;
     const struct user_exit division = {.vector = 0};
     assert_false(programs_handle(NULL, &world_registers, &division));
@@ -294,9 +274,8 @@ static uint64_t leave(void)
     return call(ABI_CALL_LEAVE, ABI_WORLD_BASE + DATA * ABI_PAGE_BYTES, 0, 0);
 }
 
-static void test_programs_go_on_with_all_registers_and_closed_keys(void **state)
+TEST(test_programs_go_on_with_all_registers_and_closed_keys, set_up, tear_down)
 {
-    (void)state;
     const struct user_registers before = world_registers;
     const struct abi_program *program = program_at(DATA);
     assert_true(leave() == program->rax);
@@ -309,36 +288,32 @@ static void test_programs_go_on_with_all_registers_and_closed_keys(void **state)
     assert_true(now->keys == USER_KEYS_CLOSED && now->space == before.space);
 }
 
-static void test_programs_leave_fails_without_registers(void **state)
+TEST(test_programs_leave_fails_without_registers, set_up, tear_down)
 {
-    (void)state;
     const uint64_t none = ABI_WORLD_BASE + (uint64_t)WORLD_PAGES * ABI_PAGE_BYTES;
     assert_true(call(ABI_CALL_LEAVE, none - 8, 0, 0) == (uint64_t)-ABI_EFAULT);
     assert_true(call(ABI_CALL_LEAVE, UINT64_MAX - 7, 0, 0) == (uint64_t)-ABI_EFAULT);
     assert_true(world_registers.rip == 0x400000 && world_registers.keys == 0);
 }
 
-static void test_programs_isolate_tells_the_method_and_refuses_other_values(void **state)
+TEST(test_programs_isolate_tells_the_method_and_refuses_other_values, set_up, tear_down)
 {
-    (void)state;
     assert_true(call(ABI_CALL_ISOLATE, 2, 0, 0) == (uint64_t)-ABI_EINVAL);
     assert_true(world_registers.isolated == 0);
     assert_true(call(ABI_CALL_ISOLATE, 1, 0, 0) == ABI_ISOLATION_ROOTS);
     assert_true(world_registers.isolated == 1);
 }
 
-static void test_programs_read_the_clock_and_stay_programs(void **state)
+TEST(test_programs_read_the_clock_and_stay_programs, set_up, tear_down)
 {
-    (void)state;
     (void)leave();
     assert_true(call(ABI_PROGRAM_CLOCK, 0, 0, 0) == 0x1234567890ull);
     assert_true(world_registers.rip == 0x400000 && world_registers.keys == USER_KEYS_CLOSED);
 }
 
 /* The kernel emulates iretq, and would load registers from wherever the stack pointer leads. */
-static void test_programs_get_no_own_memory_from_the_kernel(void **state)
+TEST(test_programs_get_no_own_memory_from_the_kernel, set_up, tear_down)
 {
-    (void)state;
     const struct user_exit exit = {.vector = TRAP_VECTOR_PAGE_FAULT,
                                    .error = FAULT_PRESENT,
                                    .address = ABI_WORLD_BASE + DATA * ABI_PAGE_BYTES};
@@ -351,9 +326,8 @@ static void test_programs_get_no_own_memory_from_the_kernel(void **state)
     assert_true(world_registers.rsp == exit.address);
 }
 
-static void test_programs_watchdog_counts_only_while_there_is_no_progress(void **state)
+TEST(test_programs_watchdog_counts_only_while_there_is_no_progress, set_up, tear_down)
 {
-    (void)state;
     const unsigned turns = ABI_WATCH_NS_MIN / WATCH_TURN_NS_MAX;
     uint64_t *progress = programs_world_page(DATA);
     assert_true(call(ABI_CALL_WATCH, ABI_WORLD_BASE + DATA * ABI_PAGE_BYTES, ABI_WATCH_NS_MIN, 0) ==
@@ -379,9 +353,8 @@ static struct abi_watch *watch_and_tick(void)
     return watch;
 }
 
-static void test_programs_own_code_learns_that_a_tick_waits_for_it(void **state)
+TEST(test_programs_own_code_learns_that_a_tick_waits_for_it, set_up, tear_down)
 {
-    (void)state;
     const struct abi_watch *watch = watch_and_tick();
     world_registers.rip = OWN_ADDRESS;
     programs_count_time(NULL, &world_registers, ABI_TICK_NS_MIN - 1);
@@ -402,9 +375,8 @@ static bool ticks(void)
     return world_registers.rip == world_registers.tick_handler;
 }
 
-static void test_programs_are_not_ticked_before_a_deadline_or_a_frame(void **state)
+TEST(test_programs_are_not_ticked_before_a_deadline_or_a_frame, set_up, tear_down)
 {
-    (void)state;
     struct abi_watch *watch = watch_and_tick();
     struct abi_receive_info *receive =
         programs_world_page((ABI_RECEIVE_INFO_ADDRESS - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
@@ -416,9 +388,8 @@ static void test_programs_are_not_ticked_before_a_deadline_or_a_frame(void **sta
     assert_true(ticks());
 }
 
-static void test_programs_frame_brings_the_tick_forward(void **state)
+TEST(test_programs_frame_brings_the_tick_forward, set_up, tear_down)
 {
-    (void)state;
     (void)watch_and_tick();
     (void)leave();
     programs_heed_frames(NULL, &world_registers);
@@ -431,9 +402,8 @@ static void test_programs_frame_brings_the_tick_forward(void **state)
 }
 
 /* Whether that page is there, and has been written to, is nothing that a program may find out. */
-static void test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys(void **state)
+TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys, set_up, tear_down)
 {
-    (void)state;
     const uint64_t address = ABI_WORLD_BASE + (DATA + 1) * ABI_PAGE_BYTES;
     const struct user_exit exit = {
         .vector = TRAP_VECTOR_PAGE_FAULT, .error = FAULT_USER | FAULT_WRITE, .address = address};
@@ -444,9 +414,8 @@ static void test_programs_touching_the_worlds_memory_are_told_of_with_closed_key
     assert_true(world_registers.keys == 0 && told()->address == address);
 }
 
-static void test_programs_that_stray_into_own_code_are_still_programs(void **state)
+TEST(test_programs_that_stray_into_own_code_are_still_programs, set_up, tear_down)
 {
-    (void)state;
     const struct user_exit exit = {.vector = 6};
     (void)leave();
     world_registers.rip = OWN_ADDRESS;
@@ -461,9 +430,8 @@ static void test_programs_that_stray_into_own_code_are_still_programs(void **sta
 
 /* --- Instructions --- */
 
-static void test_programs_counter_is_the_worlds_clock(void **state)
+TEST(test_programs_counter_is_the_worlds_clock, set_up, tear_down)
 {
-    (void)state;
     static const uint8_t rdtsc[] = {0x0f, 0x31}, rdtscp[] = {0x0f, 0x01, 0xf9};
     const struct user_exit exit = {.vector = TRAP_VECTOR_PROTECTION};
     programs_world_map(ROOT, 0x400000, DATA, 0, &tables);
@@ -482,9 +450,8 @@ static void test_programs_counter_is_the_worlds_clock(void **state)
 }
 
 /* QEMU 7.2 reads the stack with the kernel's rights there, also one that is well mapped. */
-static void test_programs_return_within_ring_3_comes_to_its_end(void **state)
+TEST(test_programs_return_within_ring_3_comes_to_its_end, set_up, tear_down)
 {
-    (void)state;
     static const uint8_t iretq[] = {0x48, 0xcf};
     const uint64_t frame[5] = {0x401234, 0x23, 0x246, 0x7000, 0x1b};
     const struct user_exit exit = {
@@ -502,9 +469,8 @@ static void test_programs_return_within_ring_3_comes_to_its_end(void **state)
 
 /* --- Calls and time --- */
 
-static void test_programs_calls_refuse_what_is_no_address_or_time(void **state)
+TEST(test_programs_calls_refuse_what_is_no_address_or_time, set_up, tear_down)
 {
-    (void)state;
     const uint64_t invalid = (uint64_t)-ABI_EINVAL;
     assert_true(call(ABI_CALL_FOREIGN, 1ull << 47, 0, 0) == invalid);
     assert_true(call(ABI_CALL_FOREIGN, OWN_ADDRESS, 2, 1) == invalid);
@@ -520,9 +486,8 @@ static void test_programs_calls_refuse_what_is_no_address_or_time(void **state)
     assert_true(call(ABI_CALL_FORGET, HIGH, ABI_PAGE_BYTES, 0) == invalid);
 }
 
-static void test_programs_tick_comes_outside_of_own_code_once_it_is_due(void **state)
+TEST(test_programs_tick_comes_outside_of_own_code_once_it_is_due, set_up, tear_down)
 {
-    (void)state;
     assert_true(programs_tick_due_ns(&world_registers, 5) == UINT64_MAX);
     assert_true(call(ABI_CALL_TICK, OWN_ADDRESS, 1000000, world_registers.tick_at) == 0);
     assert_true(programs_tick_due_ns(&world_registers, 5) == 1000005);
@@ -539,9 +504,8 @@ static void test_programs_tick_comes_outside_of_own_code_once_it_is_due(void **s
 }
 
 /* As a record from a disk or a peer may have it. */
-static void test_programs_tick_of_any_number_ends_the_turn_in_time(void **state)
+TEST(test_programs_tick_of_any_number_ends_the_turn_in_time, set_up, tear_down)
 {
-    (void)state;
     world_registers.tick_handler = OWN_ADDRESS;
     world_registers.tick_ns = UINT64_MAX;
     assert_true(programs_tick_due_ns(&world_registers, 1000) == 1000 + ABI_TICK_NS_MAX);
@@ -549,42 +513,7 @@ static void test_programs_tick_of_any_number_ends_the_turn_in_time(void **state)
     assert_true(programs_tick_due_ns(&world_registers, 1000) == 1000 + TICK_RETRY_NS);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_programs_see_a_page_with_the_rights_of_its_entry),
-        TEST(test_programs_write_again_behind_each_epoch_and_only_then),
-        TEST(test_programs_wait_when_the_epoch_is_full),
-        TEST(test_programs_are_shown_pages_of_the_heap_alone),
-        TEST(test_programs_entry_with_an_unknown_bit_shows_nothing),
-        TEST(test_programs_overlap_with_data_that_the_world_sees_in_the_window),
-        TEST(test_programs_do_not_overlap_without_the_mark),
-        TEST(test_programs_that_overlap_do_not_run_without_isolation),
-        TEST(test_programs_stand_neither_in_the_world_nor_at_the_end_of_addresses),
-        TEST(test_programs_see_a_changed_entry_once_it_is_forgotten),
-        TEST(test_programs_tables_of_a_takeover_count_at_once),
-        TEST(test_programs_address_that_is_none_leads_own_code_to_its_handler),
-        TEST(test_programs_fault_before_the_last_was_taken_stops_the_world),
-        TEST(test_programs_trap_comes_again_when_the_epoch_is_full),
-        TEST(test_programs_defect_of_own_code_is_nobody_elses),
-        TEST(test_programs_go_on_with_all_registers_and_closed_keys),
-        TEST(test_programs_leave_fails_without_registers),
-        TEST(test_programs_isolate_tells_the_method_and_refuses_other_values),
-        TEST(test_programs_read_the_clock_and_stay_programs),
-        TEST(test_programs_get_no_own_memory_from_the_kernel),
-        TEST(test_programs_watchdog_counts_only_while_there_is_no_progress),
-        TEST(test_programs_own_code_learns_that_a_tick_waits_for_it),
-        TEST(test_programs_are_not_ticked_before_a_deadline_or_a_frame),
-        TEST(test_programs_frame_brings_the_tick_forward),
-        TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys),
-        TEST(test_programs_that_stray_into_own_code_are_still_programs),
-        TEST(test_programs_counter_is_the_worlds_clock),
-        TEST(test_programs_return_within_ring_3_comes_to_its_end),
-        TEST(test_programs_calls_refuse_what_is_no_address_or_time),
-        TEST(test_programs_tick_comes_outside_of_own_code_once_it_is_due),
-        TEST(test_programs_tick_of_any_number_ends_the_turn_in_time),
-    };
-    return cmocka_run_group_tests_name("programs", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* kernel/programs.h when pages are not resident: a missing frame never means zeros or a bad address. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi_defects.h"
 #include "include/abi_paging.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
 #include "tests/unit/kernel/programs_world.h"
+#include "tests/unit/support/test.h"
 
 /* The root, three tables, and the page at CODE. */
 enum { ROOT = WORLD_HEAP + 1, DATA = ROOT + 4, WALK_PAGES = 5, CODE = 0x400000 };
@@ -63,9 +58,8 @@ static void assert_told(uint64_t vector, uint64_t address, uint64_t rip)
     programs_world_arrive();
 }
 
-static void test_miss_in_each_table_stops_an_older_world(void **state)
+TEST(test_miss_in_each_table_stops_an_older_world, set_up)
 {
-    (void)state;
     for (unsigned miss = 0; miss < WALK_PAGES; miss++) {
         assert_null(programs_world_touch(CODE, ACCESS_WRITE));
         assert_waits_at(CODE);
@@ -73,9 +67,8 @@ static void test_miss_in_each_table_stops_an_older_world(void **state)
     assert_ptr_equal(programs_world_touch(CODE, ACCESS_WRITE), data);
 }
 
-static void test_miss_in_each_table_is_told_to_a_world_that_asks(void **state)
+TEST(test_miss_in_each_table_is_told_to_a_world_that_asks, set_up)
 {
-    (void)state;
     world_probe = PROBE;
     for (unsigned miss = 0; miss < WALK_PAGES; miss++) {
         assert_null(programs_world_touch(CODE + 9, ACCESS_WRITE));
@@ -85,18 +78,16 @@ static void test_miss_in_each_table_is_told_to_a_world_that_asks(void **state)
     assert_ptr_equal(programs_world_touch(CODE, ACCESS_WRITE), data);
 }
 
-static void test_lost_page_is_told(void **state)
+TEST(test_lost_page_is_told, set_up)
 {
-    (void)state;
     world_probe = PROBE;
     world_lost_page = ROOT;
     assert_null(programs_world_touch(CODE, ACCESS_READ));
     assert_told(ABI_FAULT_LOST, CODE, CODE);
 }
 
-static void test_miss_of_own_code_is_told_only_in_the_probe(void **state)
+TEST(test_miss_of_own_code_is_told_only_in_the_probe, set_up)
 {
-    (void)state;
     world_probe = PROBE;
     world_registers.rip = PROBE + 1;
     assert_false(trap(TRAP_VECTOR_PAGE_FAULT, FAULT_USER, OWN(DATA)));
@@ -109,16 +100,15 @@ static void test_miss_of_own_code_is_told_only_in_the_probe(void **state)
     assert_told(ABI_FAULT_MISS, CODE, PROBE);
 }
 
-static void test_miss_while_a_fault_is_open_waits(void **state)
+TEST(test_miss_while_a_fault_is_open_waits, set_up)
 {
-    (void)state;
     world_probe = PROBE;
     told->open = 1;
     assert_null(programs_world_touch(CODE, ACCESS_READ));
     assert_waits_at(CODE);
 }
 
-static void test_emulated_instruction_waits_for_its_bytes(void **state)
+TEST(test_emulated_instruction_waits_for_its_bytes, set_up)
 {
     static const struct {
         uint8_t code[3];
@@ -141,7 +131,7 @@ static void test_emulated_instruction_waits_for_its_bytes(void **state)
     }
 }
 
-static void test_breakpoint_is_repeated_without_its_tables(void **state)
+TEST(test_breakpoint_is_repeated_without_its_tables, set_up)
 {
     test_miss_in_each_table_stops_an_older_world(state);
     data[0] = 0xcc;
@@ -155,9 +145,8 @@ static void test_breakpoint_is_repeated_without_its_tables(void **state)
     assert_told(TRAP_VECTOR_BREAKPOINT, 0, CODE + 1);
 }
 
-static void test_leave_is_repeated_after_a_miss(void **state)
+TEST(test_leave_is_repeated_after_a_miss, set_up)
 {
-    (void)state;
     const uint64_t arguments[4] = {OWN(DATA)};
     const struct abi_program program = {.rip = CODE, .rax = 77};
     uint64_t rax;
@@ -170,9 +159,8 @@ static void test_leave_is_repeated_after_a_miss(void **state)
     assert_int_equal(rax, 77);
 }
 
-static void test_watchdog_waits_for_the_count_of_progress(void **state)
+TEST(test_watchdog_waits_for_the_count_of_progress, set_up)
 {
-    (void)state;
     const struct abi_watch watch = {.progress = 1};
     memcpy(data, &watch, sizeof watch);
     world_registers.rip = PROBE;
@@ -185,9 +173,8 @@ static void test_watchdog_waits_for_the_count_of_progress(void **state)
     assert_int_equal(world_registers.watch_used_ns, 0);
 }
 
-static void test_wait_for_a_page_counts_for_the_tick_alone(void **state)
+TEST(test_wait_for_a_page_counts_for_the_tick_alone, set_up)
 {
-    (void)state;
     world_registers.tick_handler = PROBE;
     world_registers.tick_ns = ABI_TICK_NS_MIN;
     programs_count_wait(&world_registers, ABI_TICK_NS_MIN);
@@ -196,21 +183,7 @@ static void test_wait_for_a_page_counts_for_the_tick_alone(void **state)
     assert_int_equal(world_registers.rip, PROBE);
 }
 
-#define TEST(name) cmocka_unit_test_setup(name, set_up)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_miss_in_each_table_stops_an_older_world),
-        TEST(test_miss_in_each_table_is_told_to_a_world_that_asks),
-        TEST(test_lost_page_is_told),
-        TEST(test_miss_of_own_code_is_told_only_in_the_probe),
-        TEST(test_miss_while_a_fault_is_open_waits),
-        TEST(test_emulated_instruction_waits_for_its_bytes),
-        TEST(test_breakpoint_is_repeated_without_its_tables),
-        TEST(test_leave_is_repeated_after_a_miss),
-        TEST(test_watchdog_waits_for_the_count_of_progress),
-        TEST(test_wait_for_a_page_counts_for_the_tick_alone),
-    };
-    return cmocka_run_group_tests_name("programs_paging", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

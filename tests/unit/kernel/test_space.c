@@ -1,17 +1,12 @@
 /* The processor's tables for the address spaces of a world's programs (kernel/space.h): held against a
  * plain list of what was shown, through random orders of all that can happen. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi.h"
 #include "kernel/space.c" // NOLINT(bugprone-suspicious-include): metal code is in no host library
 #include "tests/unit/support/fake_machine.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGES = 2048, ROOTS = 40, STEPS = 200000, RESERVED_MAX = 16 };
 
@@ -108,9 +103,8 @@ static void show_page(unsigned number, uint64_t address, uint32_t page, bool wri
     space_show(spaces, &view, address, page, write, false);
 }
 
-static void test_space_that_overlaps_is_stale_in_the_window_too(void **state)
+TEST(test_space_that_overlaps_is_stale_in_the_window_too, set_up, tear_down)
 {
-    (void)state;
     const uint64_t address = 3ull << 30, open = spaces_enter(spaces, root_of(0));
     assert_false(spaces_roots(spaces).overlaps);
     const struct space_view view = space_look_overlapping(spaces, root_of(0), address);
@@ -127,9 +121,8 @@ static void test_space_that_overlaps_is_stale_in_the_window_too(void **state)
     assert_false(spaces_roots(spaces).overlaps);
 }
 
-static void test_space_has_the_kernel_and_the_own_memory_in_their_places(void **state)
+TEST(test_space_has_the_kernel_and_the_own_memory_in_their_places, set_up, tear_down)
 {
-    (void)state;
     const uint64_t *top = (const uint64_t *)spaces_enter(spaces, root_of(0));
     assert_memory_equal(top + 256, kernel_root + 256, 256 * sizeof *top);
     const uint64_t *pointers = (const uint64_t *)(top[0] & ENTRY_ADDRESS);
@@ -140,9 +133,8 @@ static void test_space_has_the_kernel_and_the_own_memory_in_their_places(void **
     assert_memory_equal(directory + 128, own_first + 128, 384 * sizeof *top);
 }
 
-static void test_space_shows_a_page_where_it_was_put_and_in_its_space_alone(void **state)
+TEST(test_space_shows_a_page_where_it_was_put_and_in_its_space_alone, set_up, tear_down)
 {
-    (void)state;
     writable[7] = true;
     show_page(1, HIGH, 7, true);
     uint64_t tables = spaces_enter(spaces, root_of(1));
@@ -152,9 +144,8 @@ static void test_space_shows_a_page_where_it_was_put_and_in_its_space_alone(void
     assert_true(walk(spaces_enter(spaces, root_of(2)), HIGH) == 0);
 }
 
-static void test_space_protected_page_can_be_written_to_nowhere(void **state)
+TEST(test_space_protected_page_can_be_written_to_nowhere, set_up, tear_down)
 {
-    (void)state;
     writable[7] = true;
     show_page(1, HIGH, 7, true);
     show_page(1, 0x400000, 7, true);
@@ -168,9 +159,8 @@ static void test_space_protected_page_can_be_written_to_nowhere(void **state)
     assert_true((walk(spaces_enter(spaces, root_of(2)), HIGH) & ENTRY_PRESENT) != 0);
 }
 
-static void test_space_processor_is_told_of_all_but_a_right_to_write(void **state)
+TEST(test_space_processor_is_told_of_all_but_a_right_to_write, set_up, tear_down)
 {
-    (void)state;
     writable[7] = writable[8] = true;
     spaces_enter(spaces, root_of(1));
     show_page(1, HIGH, 7, false);
@@ -182,9 +172,8 @@ static void test_space_processor_is_told_of_all_but_a_right_to_write(void **stat
     assert_int_equal(stale.count, 2);
 }
 
-static void test_space_page_whose_frame_goes_is_shown_nowhere(void **state)
+TEST(test_space_page_whose_frame_goes_is_shown_nowhere, set_up, tear_down)
 {
-    (void)state;
     show_page(1, HIGH, 7, false);
     show_page(2, 0x400000, 7, false);
     spaces_remove(spaces, 7);
@@ -192,9 +181,8 @@ static void test_space_page_whose_frame_goes_is_shown_nowhere(void **state)
     assert_true(walk(spaces_enter(spaces, root_of(2)), 0x400000) == 0);
 }
 
-static void test_space_removal_keeps_other_entries_and_the_frames_next_use(void **state)
+TEST(test_space_removal_keeps_other_entries_and_the_frames_next_use, set_up, tear_down)
 {
-    (void)state;
     const uint32_t frames[] = {7, 7, 8, 9};
     for (unsigned at = 0; at < 4; at++) {
         show_page(1, HIGH + at * PAGE_BYTES, frames[at], false);
@@ -210,9 +198,8 @@ static void test_space_removal_keeps_other_entries_and_the_frames_next_use(void 
     assert_int_equal(stale.count, 3);
 }
 
-static void test_space_full_records_say_that_the_epoch_has_to_end(void **state)
+TEST(test_space_full_records_say_that_the_epoch_has_to_end, set_up, tear_down)
 {
-    (void)state;
     writable[3] = true;
     for (uint64_t i = 0; i < SPACE_RECORDS_MAX; i++) {
         assert_true(spaces_have_room(spaces));
@@ -226,9 +213,8 @@ static void test_space_full_records_say_that_the_epoch_has_to_end(void **state)
     spaces_check(spaces, is_writable);
 }
 
-static void test_space_forgotten_entries_are_gone_and_others_stay(void **state)
+TEST(test_space_forgotten_entries_are_gone_and_others_stay, set_up, tear_down)
 {
-    (void)state;
     for (uint64_t i = 0; i < 4; i++) {
         show_page(1, HIGH + i * PAGE_BYTES, 7, false);
     }
@@ -242,9 +228,8 @@ static void test_space_forgotten_entries_are_gone_and_others_stay(void **state)
     assert_true(walk(spaces_enter(spaces, root_of(1)), HIGH) == 0);
 }
 
-static void test_space_keeps_the_neighbours_of_a_large_forgotten_range(void **state)
+TEST(test_space_keeps_the_neighbours_of_a_large_forgotten_range, set_up, tear_down)
 {
-    (void)state;
     const uint64_t pages[] = {2, 3, 16, 511, 512, 9000, 16386, 16387};
     for (uint32_t round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < 8; i++) {
@@ -262,9 +247,8 @@ static void test_space_keeps_the_neighbours_of_a_large_forgotten_range(void **st
     }
 }
 
-static void test_space_given_up_tables_are_left_by_the_processor_first(void **state)
+TEST(test_space_given_up_tables_are_left_by_the_processor_first, set_up, tear_down)
 {
-    (void)state;
     spaces_enter(spaces, root_of(1));
     spaces_drop(spaces);
     assert_int_equal(left_count, 1);
@@ -276,9 +260,8 @@ static void test_space_given_up_tables_are_left_by_the_processor_first(void **st
 
 /* One instruction touches eight pages, far from one another, and all spaces want tables: it comes to its
  * end all the same. */
-static void test_space_that_one_instruction_needs_is_held_at_once(void **state)
+TEST(test_space_that_one_instruction_needs_is_held_at_once, set_up, tear_down)
 {
-    (void)state;
     for (unsigned number = 0; number < 2 * SPACES_MAX; number++) {
         for (uint64_t i = 0; i < 8; i++) {
             show_page(number, HIGH - (i << 40), 7, false);
@@ -341,9 +324,8 @@ static uint32_t write_at(uint64_t root, uint64_t address)
     return frame_of_entry(pieces, entry);
 }
 
-static void test_space_loses_no_write_whatever_becomes_of_its_entry(void **state)
+TEST(test_space_loses_no_write_whatever_becomes_of_its_entry, set_up, tear_down)
 {
-    (void)state;
     uint64_t seed = test_seed("test_space", 8);
     bool written[PAGES + 1] = {false};
     unsigned writes = 0;
@@ -363,9 +345,8 @@ static void test_space_loses_no_write_whatever_becomes_of_its_entry(void **state
     assert_true(writes > 100);
 }
 
-static void test_space_random_orders_keep_all_invariants(void **state)
+TEST(test_space_random_orders_keep_all_invariants, set_up, tear_down)
 {
-    (void)state;
     uint64_t seed = test_seed("test_space", 7);
     for (unsigned step = 0; step < STEPS; step++) {
         do_something(&seed);
@@ -376,25 +357,7 @@ static void test_space_random_orders_keep_all_invariants(void **state)
     spaces_check(spaces, is_writable);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_space_that_overlaps_is_stale_in_the_window_too),
-        TEST(test_space_has_the_kernel_and_the_own_memory_in_their_places),
-        TEST(test_space_shows_a_page_where_it_was_put_and_in_its_space_alone),
-        TEST(test_space_protected_page_can_be_written_to_nowhere),
-        TEST(test_space_processor_is_told_of_all_but_a_right_to_write),
-        TEST(test_space_page_whose_frame_goes_is_shown_nowhere),
-        TEST(test_space_removal_keeps_other_entries_and_the_frames_next_use),
-        TEST(test_space_full_records_say_that_the_epoch_has_to_end),
-        TEST(test_space_forgotten_entries_are_gone_and_others_stay),
-        TEST(test_space_given_up_tables_are_left_by_the_processor_first),
-        TEST(test_space_that_one_instruction_needs_is_held_at_once),
-        TEST(test_space_loses_no_write_whatever_becomes_of_its_entry),
-        TEST(test_space_random_orders_keep_all_invariants),
-        TEST(test_space_keeps_the_neighbours_of_a_large_forgotten_range),
-    };
-    return cmocka_run_group_tests_name("space", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* The frame pool and the world's own page tables (kernel/world_memory.h), over RAM in three pieces
  * and a processor with a TLB. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
+#include "tests/unit/support/test.h"
 
 #define EIDOLON_DRIVERS_PROCESSOR_H /* these replace it */
 static uint64_t read_cr3(void);
@@ -148,9 +144,8 @@ static void add(uint32_t page)
 
 /* --- Tests --- */
 
-static void test_world_memory_that_fits_gets_all_frames_from_any_pieces(void **state)
+TEST(test_world_memory_that_fits_gets_all_frames_from_any_pieces)
 {
-    (void)state;
     assert_int_equal(boot(50 * MIB, MIB), 0);
     assert_int_equal(world_memory_frames_max(), 50 * MIB / PAGE_BYTES);
     assert_true(memory_left() >= MEMORY_SPARE_BYTES);
@@ -167,17 +162,15 @@ static void test_world_memory_that_fits_gets_all_frames_from_any_pieces(void **s
     }
 }
 
-static void test_world_memory_below_the_minimum_says_what_is_missing(void **state)
+TEST(test_world_memory_below_the_minimum_says_what_is_missing)
 {
-    (void)state;
     assert_in_range(boot(128 * MIB, 8 * MIB), 2 * MIB, 3 * MIB);
     assert_int_equal(boot(128 * MIB, 7 * MIB), 0);
     assert_int_equal(boot(16 * MIB, 8 * MIB), 0);
 }
 
-static void test_world_memory_full_pool_gives_a_frame_after_a_removal(void **state)
+TEST(test_world_memory_full_pool_gives_a_frame_after_a_removal)
 {
-    (void)state;
     assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
     const uint32_t frames = world_memory_frames_max(), stride = PAGES / frames;
     assert_true(frames >= 46 * MIB / PAGE_BYTES);
@@ -193,9 +186,8 @@ static void test_world_memory_full_pool_gives_a_frame_after_a_removal(void **sta
     }
 }
 
-static void test_world_memory_far_pages_are_in_open_roots_only(void **state)
+TEST(test_world_memory_far_pages_are_in_open_roots_only)
 {
-    (void)state;
     assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
     const struct space_roots roots = world_memory_roots(ABI_IMAGE_BASE);
     for (uint32_t page = NEAR_PAGES; page < PAGES; page += PAGES - 1 - NEAR_PAGES) {
@@ -230,9 +222,8 @@ static void assert_dirty_once(uint32_t page)
     assert_false(world_memory_page_take_dirty(NULL, page));
 }
 
-static void test_world_memory_loses_no_dirty_bit_with_a_table(void **state)
+TEST(test_world_memory_loses_no_dirty_bit_with_a_table)
 {
-    (void)state;
     assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
     for (uint32_t page = 0; page <= NEAR_PAGES; page += NEAR_PAGES) {
         add(page);
@@ -277,9 +268,8 @@ static void count_page(void *user, uint32_t page, bool by_program)
     *(uint32_t *)user += !by_program;
 }
 
-static void test_world_memory_sweeps_a_large_pool_in_parts(void **state)
+TEST(test_world_memory_sweeps_a_large_pool_in_parts)
 {
-    (void)state;
     uint32_t used = 0;
     assert_int_equal(boot(50 * MIB, MIB), 0);
     for (uint32_t page = 0; page < SWEEP_FRAMES + 100; page++) {
@@ -292,9 +282,8 @@ static void test_world_memory_sweeps_a_large_pool_in_parts(void **state)
     assert_int_equal(used, SWEEP_FRAMES + 100);
 }
 
-static void test_world_memory_sweep_reports_each_use_once(void **state)
+TEST(test_world_memory_sweep_reports_each_use_once)
 {
-    (void)state;
     assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
     add(7);
     add(NEAR_PAGES);
@@ -346,9 +335,8 @@ static void check_program(uint32_t page, uint64_t address)
     }
 }
 
-static void test_world_memory_random_orders_never_give_more_than_the_rights(void **state)
+TEST(test_world_memory_random_orders_never_give_more_than_the_rights)
 {
-    (void)state;
     enum page_rights rights[SAMPLES] = {PAGE_NONE};
     uint64_t seed = test_seed("test_world_memory", 7);
     assert_int_equal(boot(ABI_WORLD_BYTES_MAX, MIB), 0);
@@ -375,15 +363,5 @@ static void test_world_memory_random_orders_never_give_more_than_the_rights(void
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_world_memory_that_fits_gets_all_frames_from_any_pieces),
-        cmocka_unit_test(test_world_memory_below_the_minimum_says_what_is_missing),
-        cmocka_unit_test(test_world_memory_full_pool_gives_a_frame_after_a_removal),
-        cmocka_unit_test(test_world_memory_far_pages_are_in_open_roots_only),
-        cmocka_unit_test(test_world_memory_loses_no_dirty_bit_with_a_table),
-        cmocka_unit_test(test_world_memory_sweeps_a_large_pool_in_parts),
-        cmocka_unit_test(test_world_memory_sweep_reports_each_use_once),
-        cmocka_unit_test(test_world_memory_random_orders_never_give_more_than_the_rights),
-    };
-    return cmocka_run_group_tests_name("world_memory", tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

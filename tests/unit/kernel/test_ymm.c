@@ -1,13 +1,8 @@
 /* kernel/ymm.inc on this machine's processor. The emulator does not track whether AVX is in use. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "kernel/fpu_image.h"
 #include "kernel/user.h"
+#include "tests/unit/support/test.h"
 
 enum { XSTATE_AVX = 4, XSAVE_BYTES = 1024, HALVES_BYTES = 16 * 16 };
 
@@ -27,15 +22,13 @@ static bool assert_restored(const struct user_registers *registers)
     return (image[XSAVE_HEADER] & XSTATE_AVX) != 0;
 }
 
-static void test_ymm_halves_of_zeros_are_not_in_use(void **state)
+TEST(test_ymm_halves_of_zeros_are_not_in_use)
 {
-    (void)state;
     assert_false(assert_restored(&(struct user_registers){0}));
 }
 
-static void test_ymm_any_single_byte_is_restored(void **state)
+TEST(test_ymm_any_single_byte_is_restored)
 {
-    (void)state;
     for (size_t at = 0; at < HALVES_BYTES; at++) {
         struct user_registers registers = {0};
         if (at < sizeof registers.ymm_high) {
@@ -49,9 +42,5 @@ static void test_ymm_any_single_byte_is_restored(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ymm_halves_of_zeros_are_not_in_use),
-        cmocka_unit_test(test_ymm_any_single_byte_is_restored),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,18 +1,14 @@
 /* objects/ssh/authorized_line.h: which lines of a list of keys count. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/ssh.h"
 #include "tests/unit/support/random_set_up.h"
 #include "tests/unit/support/ssh_signatures.h"
+#include "tests/unit/support/test.h"
 
 enum { LINE_BYTES = 4096 };
 
@@ -42,26 +38,23 @@ static void assert_line(const char *format, enum status status, const char *word
     assert_non_null(strstr(why, word));
 }
 
-static void test_line_with_a_key_counts(void **state)
+TEST(test_line_with_a_key_counts)
 {
-    (void)state;
     assert_line("ssh-ed25519 %s", STATUS_OK, "");
     assert_line("ssh-ed25519 %s anna@laptop, the blue one", STATUS_OK, "");
     assert_line(" \tssh-ed25519\t %s  anna\r", STATUS_OK, "");
 }
 
-static void test_line_without_anything_is_empty(void **state)
+TEST(test_line_without_anything_is_empty)
 {
-    (void)state;
     assert_line("", STATUS_EMPTY, "");
     assert_line(" \t\r", STATUS_EMPTY, "");
     assert_line("  # ssh-ed25519 %s", STATUS_EMPTY, "");
 }
 
 /* What an option forbids would be allowed. */
-static void test_line_with_options_does_not_count(void **state)
+TEST(test_line_with_options_does_not_count)
 {
-    (void)state;
     assert_line("no-pty ssh-ed25519 %s", STATUS_UNSUPPORTED, "options");
     assert_line("from=\"10.0.0.0/8\",command=\"say \\\"a b\\\"\" ssh-ed25519 %s",
                 STATUS_UNSUPPORTED, "options");
@@ -78,10 +71,9 @@ static enum status parse_options(const char *options, struct ssh_grant *grant)
     return authorized_line_parse_options(line, strlen(line), key, &key_bytes, grant, &why);
 }
 
-static void test_line_with_enforced_options_says_what_it_opens(void **state)
+TEST(test_line_with_enforced_options_says_what_it_opens)
 {
     struct ssh_grant grant;
-    (void)state;
     assert_int_equal(parse_options("Restrict,pty,no-X11-forwarding", &grant), STATUS_OK);
     assert_true(grant.no_forwarding && !grant.no_terminal && !grant.has_command);
     assert_int_equal(parse_options("command=\"say \\\"a, b\\\"\",no-pty", &grant), STATUS_OK);
@@ -91,7 +83,7 @@ static void test_line_with_enforced_options_says_what_it_opens(void **state)
     assert_true(grant.has_command);
 }
 
-static void test_line_with_other_options_opens_nothing(void **state)
+TEST(test_line_with_other_options_opens_nothing)
 {
     static const char *const others[] = {"from=\"a\"",
                                          "cert-authority",
@@ -109,7 +101,6 @@ static void test_line_with_other_options_opens_nothing(void **state)
                                          "expiry-time=\"20000101\""};
     struct ssh_grant grant;
     char longest[SSH_COMMAND_BYTES_MAX + 16];
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
         assert_int_equal(parse_options(others[i], &grant), STATUS_UNSUPPORTED);
     for (int more = 0; more < 2; more++) {
@@ -120,26 +111,23 @@ static void test_line_with_other_options_opens_nothing(void **state)
     }
 }
 
-static void test_line_of_an_unknown_type_does_not_count(void **state)
+TEST(test_line_of_an_unknown_type_does_not_count)
 {
-    (void)state;
     assert_line("ssh-dss %s", STATUS_UNSUPPORTED, "type of key");
     assert_line("no-pty ssh-dss %s", STATUS_UNSUPPORTED, "type of key");
     assert_line("%s", STATUS_UNSUPPORTED, "type of key");
 }
 
-static void test_line_with_a_damaged_key_does_not_count(void **state)
+TEST(test_line_with_a_damaged_key_does_not_count)
 {
-    (void)state;
     assert_line("ssh-ed25519", STATUS_INVALID, "damaged");
     assert_line("ssh-ed25519 %.20s", STATUS_UNSUPPORTED, "damaged");
     assert_line("ssh-ed25519 !%s", STATUS_INVALID, "damaged");
     assert_line("ssh-rsa %s", STATUS_INVALID, "damaged");
 }
 
-static void test_line_with_a_short_key_does_not_count(void **state)
+TEST(test_line_with_a_short_key_does_not_count)
 {
-    (void)state;
     char line[LINE_BYTES];
     const char *why = "";
     for (size_t i = 0; i < sizeof signatures_refused / sizeof signatures_refused[0]; i++) {
@@ -153,15 +141,5 @@ static void test_line_with_a_short_key_does_not_count(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_line_with_a_key_counts),
-        cmocka_unit_test(test_line_without_anything_is_empty),
-        cmocka_unit_test(test_line_with_options_does_not_count),
-        cmocka_unit_test(test_line_with_enforced_options_says_what_it_opens),
-        cmocka_unit_test(test_line_with_other_options_opens_nothing),
-        cmocka_unit_test(test_line_of_an_unknown_type_does_not_count),
-        cmocka_unit_test(test_line_with_a_damaged_key_does_not_count),
-        cmocka_unit_test(test_line_with_a_short_key_does_not_count),
-    };
-    return cmocka_run_group_tests_name("authorized_line", tests, test_random_set_up, NULL);
+    return tests_run(test_random_set_up, NULL);
 }

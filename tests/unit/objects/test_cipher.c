@@ -1,15 +1,11 @@
 /* objects/ssh/cipher.h: AES in counter mode by the vectors of NIST SP 800-38A (F.5), and packets. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 
 #include "objects/ssh/cipher.h"
 #include "objects/ssh/wire.h"
+#include "tests/unit/support/test.h"
 
 static const char plain[] = "6bc1bee22e409f96e93d7e117393172aae2d8a571e03ac9c9eb76fac45af8e51"
                             "30c81c46a35ce411e5fbc1191a0a52eff69f2445df4f9b17ad2b417be66c3710";
@@ -39,9 +35,8 @@ static void check_vector(enum cipher_kind kind, const char *key, const char *sea
     assert_memory_equal(packet, clear, bytes);
 }
 
-static void test_cipher_aes_gives_what_its_vectors_say(void **state)
+TEST(test_cipher_aes_gives_what_its_vectors_say)
 {
-    (void)state;
     check_vector(CIPHER_AES128, "2b7e151628aed2a6abf7158809cf4f3c",
                  "874d6191b620e3261bef6864990db6ce9806f66b7970fdff8617187bb9fffdff"
                  "5ae4df3edbd5d35e5b4f09020db03eab1e031dda2fbe03d1792170a0f3009cee");
@@ -51,9 +46,8 @@ static void test_cipher_aes_gives_what_its_vectors_say(void **state)
 }
 
 /* RFC 4231, test case 2, where the key is shorter: HMAC fills it up with zeros. */
-static void test_cipher_aes_tags_are_of_the_count_and_the_packet(void **state)
+TEST(test_cipher_aes_tags_are_of_the_count_and_the_packet)
 {
-    (void)state;
     static const char text[24] = " do ya want for nothing?";
     struct cipher cipher = {.kind = CIPHER_AES128, .mac_key = "Jefe"};
     uint8_t expected[32], packet[24 + CIPHER_TAG_BYTES_MAX];
@@ -64,9 +58,8 @@ static void test_cipher_aes_tags_are_of_the_count_and_the_packet(void **state)
 }
 
 /* All 128 bits of the counter are counted, also where a packet lies across a carry. */
-static void test_cipher_aes_counter_carries(void **state)
+TEST(test_cipher_aes_counter_carries)
 {
-    (void)state;
     struct cipher whole = {.kind = CIPHER_AES128}, parts;
     uint8_t one[64 + CIPHER_TAG_BYTES_MAX] = {0}, other[64 + CIPHER_TAG_BYTES_MAX] = {0};
     memset(whole.counter + 4, 0xff, 12);
@@ -83,9 +76,8 @@ static void test_cipher_aes_counter_carries(void **state)
     assert_int_equal(whole.counter[15], 3);
 }
 
-static void test_cipher_altered_packet_is_refused(void **state)
+TEST(test_cipher_altered_packet_is_refused)
 {
-    (void)state;
     for (enum cipher_kind kind = CIPHER_CHACHA20; kind < CIPHER_KINDS; kind++) {
         for (size_t at = 0; at < 32 + CIPHER_TAG_BYTES_MAX; at++) {
             struct cipher ours = {.kind = kind, .key = {1}, .mac_key = {2}}, theirs = ours;
@@ -99,9 +91,8 @@ static void test_cipher_altered_packet_is_refused(void **state)
     }
 }
 
-static void test_cipher_padding_makes_whole_blocks(void **state)
+TEST(test_cipher_padding_makes_whole_blocks)
 {
-    (void)state;
     for (enum cipher_kind kind = CIPHER_NONE; kind < CIPHER_KINDS; kind++) {
         struct cipher cipher = {.kind = kind};
         for (size_t bytes = 1; bytes < 100; bytes++) {
@@ -115,12 +106,5 @@ static void test_cipher_padding_makes_whole_blocks(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_cipher_aes_gives_what_its_vectors_say),
-        cmocka_unit_test(test_cipher_aes_tags_are_of_the_count_and_the_packet),
-        cmocka_unit_test(test_cipher_aes_counter_carries),
-        cmocka_unit_test(test_cipher_altered_packet_is_refused),
-        cmocka_unit_test(test_cipher_padding_makes_whole_blocks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* A container's DNS server as a process, on loopback ports. The test is its clients, its two
  * upstream servers and its clock. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,6 +11,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/network/names.h"
 #include "objects/programs/container/network/resolver.h"
+#include "tests/unit/support/test.h"
 
 #define QUERY(name, type) "id\1\0\0\1\0\0\0\0\0\0" name "\0\0" type "\0\1"
 #define LOCAL QUERY("\2dB", "\1")
@@ -138,9 +134,8 @@ static void pass(int64_t ms)
     SEND(client, "?");
 }
 
-static void test_dns_services_are_answered_locally(void **state)
+TEST(test_dns_services_are_answered_locally, NULL, stop)
 {
-    (void)state;
     start(SOCK_DGRAM);
     SEND(client, LOCAL);
     assert_memory_equal(expect(DNS_OK, 1) - 4, ((uint8_t[]){10, 77, 1, 2}), 4);
@@ -157,9 +152,8 @@ static void test_dns_services_are_answered_locally(void **state)
     assert_true(message[FLAGS] & TRUNCATED);
 }
 
-static void test_dns_a_silent_server_delays_no_other_query(void **state)
+TEST(test_dns_a_silent_server_delays_no_other_query, NULL, stop)
 {
-    (void)state;
     start(SOCK_DGRAM);
     SEND(client, FAR);
     receive(upstream[0]);
@@ -176,9 +170,8 @@ static void test_dns_a_silent_server_delays_no_other_query(void **state)
     expect(DNS_SERVFAIL, 0);
 }
 
-static void test_dns_too_many_forwards_leave_local_names_working(void **state)
+TEST(test_dns_too_many_forwards_leave_local_names_working, NULL, stop)
 {
-    (void)state;
     start(SOCK_DGRAM);
     for (unsigned i = 0; i < DNS_FORWARDS_MAX; i++) {
         SEND(client, FAR);
@@ -190,9 +183,8 @@ static void test_dns_too_many_forwards_leave_local_names_working(void **state)
     expect(DNS_OK, 1);
 }
 
-static void test_dns_tcp_carries_pieces_and_long_replies(void **state)
+TEST(test_dns_tcp_carries_pieces_and_long_replies, NULL, stop)
 {
-    (void)state;
     start(SOCK_STREAM);
     assert_int_equal(listen(upstream[1], 1), 0); /* the first refuses */
     const int slow = connect_to(SOCK_STREAM, &tcp_address);
@@ -216,11 +208,5 @@ static void test_dns_tcp_carries_pieces_and_long_replies(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_dns_services_are_answered_locally, stop),
-        cmocka_unit_test_teardown(test_dns_a_silent_server_delays_no_other_query, stop),
-        cmocka_unit_test_teardown(test_dns_too_many_forwards_leave_local_names_working, stop),
-        cmocka_unit_test_teardown(test_dns_tcp_carries_pieces_and_long_replies, stop),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* The policy of write throttling (objects/linux/process/dirtying.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "objects/linux/process/dirtying.h"
+#include "tests/unit/support/test.h"
 
 enum { MS = 1000000 };
 
@@ -51,89 +46,67 @@ static unsigned count_batch(uint32_t delta_kib)
     return pages;
 }
 
-static void test_dirtying_writer_beside_clients_waits_after_each_batch(void **state)
+TEST(test_dirtying_writer_beside_clients_waits_after_each_batch, set_up)
 {
-    (void)state;
     assert_int_equal(count_waits(512, false), 98);
     assert_int_equal(count_waits(24, false), 50);
 }
 
-static void test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline(void **state)
+TEST(test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline, set_up)
 {
-    (void)state;
     dirtying_charge(&task, 2000, MS, &backlog, is_strict);
     assert_int_equal(dirtying_decide(&task, &backlog, false), DIRTYING_NO_WAIT);
     backlog.in_flight = 2;
     assert_int_equal(dirtying_decide(&task, &backlog, false), DIRTYING_WAIT_OLDEST);
 }
 
-static void test_dirtying_server_never_waits(void **state)
+TEST(test_dirtying_server_never_waits, set_up)
 {
-    (void)state;
     assert_int_equal(count_waits(380, true), 0);
 }
 
-static void test_dirtying_writer_that_the_cluster_keeps_up_with_never_waits(void **state)
+TEST(test_dirtying_writer_that_the_cluster_keeps_up_with_never_waits, set_up)
 {
-    (void)state;
     assert_int_equal(count_waits(120, false), 0);
     backlog.in_flight = 0;
     assert_int_equal(count_waits(512, false), 0);
 }
 
-static void test_dirtying_writer_that_only_computes_becomes_light(void **state)
+TEST(test_dirtying_writer_that_only_computes_becomes_light, set_up)
 {
-    (void)state;
     assert_int_not_equal(count_waits(1000, false), 0);
     dirtying_charge(&task, 0, 1100ull * MS, &backlog, is_strict);
     assert_int_equal(count_waits(120, false), 0);
 }
 
-static void test_dirtying_beside_a_control_task_only_servers_are_spared(void **state)
+TEST(test_dirtying_beside_a_control_task_only_servers_are_spared, set_up)
 {
-    (void)state;
     is_strict = true;
     backlog.in_flight = 0;
     assert_int_equal(count_waits(120, true), 0);
     assert_int_equal(count_waits(120, false), 92);
 }
 
-static void test_dirtying_batch_has_more_pages_if_less_of_each_changes(void **state)
+TEST(test_dirtying_batch_has_more_pages_if_less_of_each_changes, set_up)
 {
-    (void)state;
     assert_int_equal(count_batch(4096), 48);
     assert_int_equal(count_batch(1024), 120);
     assert_int_equal(count_batch(0), 240);
 }
 
-static void test_dirtying_batch_beside_a_control_task_is_half_as_large(void **state)
+TEST(test_dirtying_batch_beside_a_control_task_is_half_as_large, set_up)
 {
-    (void)state;
     is_strict = true;
     assert_int_equal(count_batch(4096), 24);
     assert_int_equal(count_batch(0), 120);
 }
 
-static void test_dirtying_deltas_of_others_do_not_starve_a_writer(void **state)
+TEST(test_dirtying_deltas_of_others_do_not_starve_a_writer, set_up)
 {
-    (void)state;
     assert_int_equal(count_batch(UINT32_MAX), 48);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_dirtying_writer_beside_clients_waits_after_each_batch, set_up),
-        cmocka_unit_test_setup(test_dirtying_writer_alone_waits_only_behind_a_busy_pipeline,
-                               set_up),
-        cmocka_unit_test_setup(test_dirtying_server_never_waits, set_up),
-        cmocka_unit_test_setup(test_dirtying_writer_that_the_cluster_keeps_up_with_never_waits,
-                               set_up),
-        cmocka_unit_test_setup(test_dirtying_writer_that_only_computes_becomes_light, set_up),
-        cmocka_unit_test_setup(test_dirtying_beside_a_control_task_only_servers_are_spared, set_up),
-        cmocka_unit_test_setup(test_dirtying_batch_has_more_pages_if_less_of_each_changes, set_up),
-        cmocka_unit_test_setup(test_dirtying_batch_beside_a_control_task_is_half_as_large, set_up),
-        cmocka_unit_test_setup(test_dirtying_deltas_of_others_do_not_starve_a_writer, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* objects/linux/files/tree.h: pages and names by the thousand, against what they should be. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "objects/linux/files/tree.h"
 #include "tests/unit/support/small_tree.h"
+#include "tests/unit/support/test.h"
 
 #define NAMES 2000u
 
@@ -39,9 +34,8 @@ static int end(void **state)
 }
 
 /* Each page that was written has its number in it; others are holes. */
-static void test_pages_stay_where_they_are_until_they_are_dropped(void **state)
+TEST(test_pages_stay_where_they_are_until_they_are_dropped, begin, end)
 {
-    (void)state;
     static const uint64_t far[] = {0, 1, 511, 512, 513, 262143, 262144, 1ull << 30, 1ull << 50};
     struct pages pages = {0};
     uint64_t frames[9];
@@ -71,9 +65,8 @@ static void test_pages_stay_where_they_are_until_they_are_dropped(void **state)
     assert_int_equal(small_tree_used(), 0);
 }
 
-static void test_file_without_memory_keeps_what_was_written(void **state)
+TEST(test_file_without_memory_keeps_what_was_written, begin, end)
 {
-    (void)state;
     static char data[20 * PAGE_BYTES];
     memset(data, 'x', sizeof data);
     small_tree_begin(10);
@@ -88,9 +81,8 @@ static void test_file_without_memory_keeps_what_was_written(void **state)
 }
 
 /* Names come and go in any order, while the folder is listed. */
-static void test_folder_finds_each_of_many_names(void **state)
+TEST(test_folder_finds_each_of_many_names, begin, end)
 {
-    (void)state;
     static bool there[NAMES];
     uint64_t listed = 0;
     struct inode *root = tree_root();
@@ -115,9 +107,8 @@ static void test_folder_finds_each_of_many_names(void **state)
     }
 }
 
-static void test_folder_that_is_open_knows_where_it_was(void **state)
+TEST(test_folder_that_is_open_knows_where_it_was, begin, end)
 {
-    (void)state;
     char path[40];
     struct inode *inner = tree_make("/a/b/c", 0040755, NULL, 0);
     inner->open_count++;
@@ -132,9 +123,8 @@ static void test_folder_that_is_open_knows_where_it_was(void **state)
     inode_release(inner);
 }
 
-static void test_names_of_one_file_are_all_its_names(void **state)
+TEST(test_names_of_one_file_are_all_its_names, begin, end)
 {
-    (void)state;
     char path[40];
     struct path_lookup lookup;
     struct inode *inode = tree_make("/one", 0100644, "x", 1);
@@ -156,14 +146,5 @@ static void test_names_of_one_file_are_all_its_names(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_pages_stay_where_they_are_until_they_are_dropped,
-                                        begin, end),
-        cmocka_unit_test_setup_teardown(test_file_without_memory_keeps_what_was_written, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(test_folder_finds_each_of_many_names, begin, end),
-        cmocka_unit_test_setup_teardown(test_folder_that_is_open_knows_where_it_was, begin, end),
-        cmocka_unit_test_setup_teardown(test_names_of_one_file_are_all_its_names, begin, end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

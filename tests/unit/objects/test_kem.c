@@ -1,19 +1,13 @@
 /* objects/ssh/kem.h: who has the private key opens the same secret. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "objects/ssh/kem.h"
 #include "objects/ssh/kem_library.h"
 #include "tests/unit/support/random_set_up.h"
+#include "tests/unit/support/test.h"
 
-static void test_sntrup761_encapsulated_opens_to_the_same_secret(void **state)
+TEST(test_sntrup761_encapsulated_opens_to_the_same_secret)
 {
-    (void)state;
     uint8_t public_key[KEM_SNTRUP761_PUBLIC_BYTES], private_key[KEM_SNTRUP761_PRIVATE_BYTES];
     uint8_t cipher[KEM_SNTRUP761_CIPHER_BYTES], other[KEM_SNTRUP761_CIPHER_BYTES];
     uint8_t secret[KEM_SECRET_BYTES], opened[KEM_SECRET_BYTES];
@@ -26,9 +20,8 @@ static void test_sntrup761_encapsulated_opens_to_the_same_secret(void **state)
     assert_memory_not_equal(opened, secret, sizeof secret);
 }
 
-static void test_sntrup761_any_public_key_is_taken(void **state)
+TEST(test_sntrup761_any_public_key_is_taken)
 {
-    (void)state;
     uint8_t public_key[KEM_SNTRUP761_PUBLIC_BYTES];
     uint8_t cipher[KEM_SNTRUP761_CIPHER_BYTES], secret[KEM_SECRET_BYTES];
     for (int value = 0; value < 256; value += 51) {
@@ -37,9 +30,8 @@ static void test_sntrup761_any_public_key_is_taken(void **state)
     }
 }
 
-static void test_mlkem768_encapsulated_opens_to_the_same_secret(void **state)
+TEST(test_mlkem768_encapsulated_opens_to_the_same_secret)
 {
-    (void)state;
     uint8_t public_key[KEM_MLKEM768_PUBLIC_BYTES], private_key[KEM_MLKEM768_PRIVATE_BYTES];
     uint8_t cipher[KEM_MLKEM768_CIPHER_BYTES], other[KEM_MLKEM768_CIPHER_BYTES];
     uint8_t secret[KEM_SECRET_BYTES], opened[KEM_SECRET_BYTES];
@@ -53,9 +45,8 @@ static void test_mlkem768_encapsulated_opens_to_the_same_secret(void **state)
 }
 
 /* A coefficient has 12 bits; the largest valid one is 3328. */
-static void test_mlkem768_coefficient_of_the_modulus_is_refused(void **state)
+TEST(test_mlkem768_coefficient_of_the_modulus_is_refused)
 {
-    (void)state;
     uint8_t public_key[KEM_MLKEM768_PUBLIC_BYTES], private_key[KEM_MLKEM768_PRIVATE_BYTES];
     uint8_t cipher[KEM_MLKEM768_CIPHER_BYTES], secret[KEM_SECRET_BYTES];
     crypto_kem_mlkem768_keypair(public_key, private_key);
@@ -72,11 +63,5 @@ static void test_mlkem768_coefficient_of_the_modulus_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sntrup761_encapsulated_opens_to_the_same_secret),
-        cmocka_unit_test(test_sntrup761_any_public_key_is_taken),
-        cmocka_unit_test(test_mlkem768_encapsulated_opens_to_the_same_secret),
-        cmocka_unit_test(test_mlkem768_coefficient_of_the_modulus_is_refused),
-    };
-    return cmocka_run_group_tests_name("kem", tests, test_random_set_up, NULL);
+    return tests_run(test_random_set_up, NULL);
 }

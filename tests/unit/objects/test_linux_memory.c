@@ -2,16 +2,10 @@
  * piece of this process as the world's heap. Spaces are held against a plain list of what each page
  * should be, through random orders of all that can happen. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-
-#include <cmocka.h>
 
 #include "include/abi_paging.h"
 #include "objects/core/console.h"
@@ -38,6 +32,7 @@
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
 #include "objects/linux/process/usage.h"
+#include "tests/unit/support/test.h"
 
 enum { HEAP_PAGES = 8192, WINDOW = 1200, SPACES = 3, STEPS = 30000, FILE_PAGES = 40 };
 
@@ -294,9 +289,8 @@ static bool is_zero(uint64_t frame)
     return all == 0;
 }
 
-static void test_frames_used_before_read_as_zero(void **state)
+TEST(test_frames_used_before_read_as_zero, set_up, tear_down)
 {
-    (void)state;
     for (uint64_t count = 1; count < 600; count += 37) {
         uint64_t frames = frames_take(count);
         for (uint64_t i = 0; i < count; i++) {
@@ -307,9 +301,8 @@ static void test_frames_used_before_read_as_zero(void **state)
     }
 }
 
-static void test_frames_between_others_are_found(void **state)
+TEST(test_frames_between_others_are_found, set_up, tear_down)
 {
-    (void)state;
     uint64_t before = frames_free(), all = frames_take(2000);
     frames_release(all + 500 * PAGE_BYTES, 600);
     frames_release(all + 3 * PAGE_BYTES, 2);
@@ -322,9 +315,8 @@ static void test_frames_between_others_are_found(void **state)
     assert_int_equal(frames_free(), before);
 }
 
-static void test_frame_with_100000_users_is_free_after_the_last(void **state)
+TEST(test_frame_with_100000_users_is_free_after_the_last, set_up, tear_down)
 {
-    (void)state;
     uint64_t before = frames_free(), frame = frames_take(1);
     for (unsigned i = 0; i < 100000; i++)
         frame_share(frame);
@@ -337,9 +329,8 @@ static void test_frame_with_100000_users_is_free_after_the_last(void **state)
     assert_int_equal(frames_free(), before);
 }
 
-static void test_frames_of_a_world_that_grows_are_all_there_and_zero(void **state)
+TEST(test_frames_of_a_world_that_grows_are_all_there_and_zero, set_up, tear_down)
 {
-    (void)state;
     const uint64_t quarter = HEAP_PAGES / 4 * PAGE_BYTES;
     frames_init(ABI_WORLD_BASE, ABI_WORLD_BASE + quarter);
     uint64_t kept = frames_take(1), count;
@@ -360,9 +351,8 @@ static void test_frames_of_a_world_that_grows_are_all_there_and_zero(void **stat
     assert_int_equal(frames_take_some(&count), 0);
 }
 
-static void test_frames_of_files_that_grow_side_by_side_are_in_runs(void **state)
+TEST(test_frames_of_files_that_grow_side_by_side_are_in_runs, set_up, tear_down)
 {
-    (void)state;
     uint64_t last[2] = {0}, breaks = 0;
     for (uint64_t page = 0; page < 1500; page++) {
         uint64_t one = 1;
@@ -382,9 +372,8 @@ static void take_all_for_programs(void)
         count = HEAP_PAGES;
 }
 
-static void test_frames_for_files_leave_some_for_programs(void **state)
+TEST(test_frames_for_files_leave_some_for_programs, set_up, tear_down)
 {
-    (void)state;
     while (frames_take(1) != 0)
         ;
     assert_true(frames_free() >= HEAP_PAGES / 17);
@@ -392,9 +381,8 @@ static void test_frames_for_files_leave_some_for_programs(void **state)
     assert_int_equal(frames_free(), 0);
 }
 
-static void test_frames_in_a_row_are_left_for_root(void **state)
+TEST(test_frames_in_a_row_are_left_for_root, set_up, tear_down)
 {
-    (void)state;
     cred.uids[EFFECTIVE] = 1000;
     uint64_t first = frames_take(1), count = 1;
     while (frames_take(1) != 0)
@@ -438,26 +426,23 @@ static bool sweep_until(uint64_t now_ns, uint64_t end_ns)
     return now_ns == UINT64_MAX;
 }
 
-static void test_sweep_discards_single_frames_and_then_rests(void **state)
+TEST(test_sweep_discards_single_frames_and_then_rests, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(sweep_poll(1), UINT64_MAX);
     const uint64_t first = litter();
     assert_true(sweep_until(1, 2 * SWEEP_QUIET_NS));
     assert_swept(first);
 }
 
-static void test_sweep_finds_what_older_code_has_left(void **state)
+TEST(test_sweep_finds_what_older_code_has_left, set_up, tear_down)
 {
-    (void)state;
     const uint64_t first = litter(); /* before the first poll, so no section is marked */
     assert_true(sweep_until(1, 2 * SWEEP_QUIET_NS));
     assert_swept(first);
 }
 
-static void test_sweep_of_a_busy_world_is_late_but_comes(void **state)
+TEST(test_sweep_of_a_busy_world_is_late_but_comes, set_up, tear_down)
 {
-    (void)state;
     const uint64_t first = litter();
     for (uint64_t now_ns = 1; now_ns < 2 * SWEEP_DELAY_NS_MAX; now_ns += SWEEP_STEP_NS) {
         if (now_ns < SWEEP_DELAY_NS_MAX)
@@ -468,9 +453,8 @@ static void test_sweep_of_a_busy_world_is_late_but_comes(void **state)
     assert_swept(first);
 }
 
-static void test_sweep_waits_for_cold_counts_and_while_writers_are_throttled(void **state)
+TEST(test_sweep_waits_for_cold_counts_and_while_writers_are_throttled, set_up, tear_down)
 {
-    (void)state;
     const uint64_t first = litter();
     are_counts_cold = true;
     assert_false(sweep_until(1, SWEEP_DELAY_NS_MAX));
@@ -485,9 +469,8 @@ static void test_sweep_waits_for_cold_counts_and_while_writers_are_throttled(voi
 
 /* --- Regions ---------------------------------------------------------------------------------- */
 
-static void test_regions_find_what_a_search_of_all_finds(void **state)
+TEST(test_regions_find_what_a_search_of_all_finds)
 {
-    (void)state;
     static struct region all[WINDOW];
     static bool in[WINDOW];
     struct regions regions = {0};
@@ -639,9 +622,8 @@ static uint64_t *own_word(struct space *space, uint64_t at)
     return (uint64_t *)tables_frame(*tables_entry(&space->tables, at));
 }
 
-static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
+TEST(test_large_space_is_copied_moved_and_emptied_in_pieces, set_up, tear_down)
 {
-    (void)state;
     const uint64_t count = 300, bytes = count * TABLE_COVERS, before = frames_free();
     const uint64_t first = ABI_OWN_END + TABLE_COVERS - PAGE_BYTES, to = first + 2 * bytes;
     const struct region what = {.prot = PROT_READ | PROT_WRITE};
@@ -671,9 +653,8 @@ static void test_large_space_is_copied_moved_and_emptied_in_pieces(void **state)
     assert_int_equal(frames_free(), before);
 }
 
-static void test_space_does_what_a_plain_list_says(void **state)
+TEST(test_space_does_what_a_plain_list_says, set_up, tear_down)
 {
-    (void)state;
     file_first = frames_take(FILE_PAGES);
     uint64_t before = frames_free();
     file = (struct inode){.open_count = 1, .size = FILE_PAGES * PAGE_BYTES};
@@ -717,9 +698,8 @@ static void test_space_does_what_a_plain_list_says(void **state)
     assert_int_equal(shortages, 0);
 }
 
-static void test_space_without_memory_asks_for_an_end(void **state)
+TEST(test_space_without_memory_asks_for_an_end, set_up, tear_down)
 {
-    (void)state;
     uint64_t before = frames_free();
     struct space *space = space_new();
     const struct region what = {.prot = PROT_READ | PROT_WRITE};
@@ -738,9 +718,8 @@ static void test_space_without_memory_asks_for_an_end(void **state)
     assert_int_equal(frames_free(), before);
 }
 
-static void test_lock_without_memory_fails_and_leaves_nothing(void **state)
+TEST(test_lock_without_memory_fails_and_leaves_nothing, set_up, tear_down)
 {
-    (void)state;
     const uint32_t failures = frame_locks_use().failures;
     uint64_t frame = 0, one = 1;
     while (frames_free() > 2)
@@ -750,9 +729,8 @@ static void test_lock_without_memory_fails_and_leaves_nothing(void **state)
     assert_int_equal(frames_free(), 2);
 }
 
-static void test_space_has_a_bound_of_regions(void **state)
+TEST(test_space_has_a_bound_of_regions, set_up, tear_down)
 {
-    (void)state;
     struct space *space = space_new();
     const struct region what = {.prot = PROT_READ}, other = {.prot = PROT_WRITE};
     uint64_t at = ABI_OWN_END, count = 0;
@@ -767,9 +745,8 @@ static void test_space_has_a_bound_of_regions(void **state)
     space_release(space);
 }
 
-static void test_space_gives_tables_back_that_hold_nothing(void **state)
+TEST(test_space_gives_tables_back_that_hold_nothing, set_up, tear_down)
 {
-    (void)state;
     struct space *space = space_new();
     const struct region what = {.prot = PROT_READ | PROT_WRITE};
     uint64_t before = space_frames(space);
@@ -782,9 +759,8 @@ static void test_space_gives_tables_back_that_hold_nothing(void **state)
     space_release(space);
 }
 
-static void test_truncation_visits_regions_only_of_a_mapped_file(void **state)
+TEST(test_truncation_visits_regions_only_of_a_mapped_file, set_up, tear_down)
 {
-    (void)state;
     file_first = frames_take(FILE_PAGES);
     file = (struct inode){.open_count = 1, .size = PAGE_BYTES}; /* as of an earlier release */
     struct space *parent = space_new();
@@ -823,9 +799,8 @@ static struct space *lend(struct space *space)
     return lent = space;
 }
 
-static void test_threads_are_recalled_before_a_page_goes(void **state)
+TEST(test_threads_are_recalled_before_a_page_goes, set_up, tear_down)
 {
-    (void)state;
     struct space *space = space_with((struct region){.prot = PROT_READ | PROT_WRITE});
     struct space *child = space_fork(lend(space));
     assert_true(space_reach(lend(space), ABI_OWN_END, true));
@@ -838,9 +813,8 @@ static void test_threads_are_recalled_before_a_page_goes(void **state)
     space_release(space);
 }
 
-static void test_new_pages_and_rights_recall_nobody(void **state)
+TEST(test_new_pages_and_rights_recall_nobody, set_up, tear_down)
 {
-    (void)state;
     struct space *space = lend(space_with((struct region){.prot = PROT_READ}));
     assert_int_equal(space_protect(space, ABI_OWN_END, 2 * TABLE_COVERS, PROT_WRITE), 0);
     assert_true(space_reach(space, ABI_OWN_END, true));
@@ -850,9 +824,8 @@ static void test_new_pages_and_rights_recall_nobody(void **state)
     space_release(space);
 }
 
-static void test_file_mapped_both_ways_pins_both_spaces(void **state)
+TEST(test_file_mapped_both_ways_pins_both_spaces, set_up, tear_down)
 {
-    (void)state;
     file_first = frames_take(FILE_PAGES);
     file = (struct inode){.open_count = 1, .size = PAGE_BYTES};
     const struct region code = {.prot = PROT_EXEC, .inode = &file};
@@ -874,9 +847,8 @@ static void test_file_mapped_both_ways_pins_both_spaces(void **state)
     space_release(writer);
 }
 
-static void test_own_writable_code_pins_only_threads(void **state)
+TEST(test_own_writable_code_pins_only_threads, set_up, tear_down)
 {
-    (void)state;
     struct space *space = space_with((struct region){.prot = PROT_EXEC});
     assert_false(writable_code_pins(space, true));
     assert_int_equal(space_protect(lend(space), ABI_OWN_END, PAGE_BYTES, PROT_WRITE | PROT_EXEC),
@@ -891,46 +863,5 @@ static void test_own_writable_code_pins_only_threads(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_frames_used_before_read_as_zero, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_between_others_are_found, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_of_files_that_grow_side_by_side_are_in_runs,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_of_a_world_that_grows_are_all_there_and_zero,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_frame_with_100000_users_is_free_after_the_last, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_for_files_leave_some_for_programs, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_frames_in_a_row_are_left_for_root, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_large_space_is_copied_moved_and_emptied_in_pieces,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_sweep_discards_single_frames_and_then_rests, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_sweep_finds_what_older_code_has_left, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_sweep_of_a_busy_world_is_late_but_comes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(
-            test_sweep_waits_for_cold_counts_and_while_writers_are_throttled, set_up, tear_down),
-        cmocka_unit_test(test_regions_find_what_a_search_of_all_finds),
-        cmocka_unit_test_setup_teardown(test_space_does_what_a_plain_list_says, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_space_without_memory_asks_for_an_end, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_lock_without_memory_fails_and_leaves_nothing, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_space_has_a_bound_of_regions, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_space_gives_tables_back_that_hold_nothing, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_truncation_visits_regions_only_of_a_mapped_file,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_threads_are_recalled_before_a_page_goes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_new_pages_and_rights_recall_nobody, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_file_mapped_both_ways_pins_both_spaces, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_own_writable_code_pins_only_threads, set_up,
-                                        tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

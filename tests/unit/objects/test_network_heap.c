@@ -1,15 +1,11 @@
 /* objects/network/heap.c: pieces that never overlap, whatever is taken and given back. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "objects/network/heap.c" /* NOLINT(bugprone-suspicious-include): no library has it */
+
+#include "tests/unit/support/test.h"
 
 #define PIECES (NETWORK_HEAP_BYTES / 1680) /* the half that is taken at a time fills the heap */
 
@@ -59,9 +55,8 @@ static bool has_only(const uint8_t *memory, size_t bytes, uint8_t wanted)
     return true;
 }
 
-static void test_heap_pieces_keep_what_stands_in_them(void **state)
+TEST(test_heap_pieces_keep_what_stands_in_them)
 {
-    (void)state;
     static uint8_t *taken[PIECES];
     static size_t sizes[PIECES];
     unsigned refused = 0;
@@ -89,18 +84,16 @@ static void test_heap_pieces_keep_what_stands_in_them(void **state)
     assert_int_equal(heap_used(), 0);
 }
 
-static void test_heap_is_one_piece_again_when_all_was_given_back(void **state)
+TEST(test_heap_is_one_piece_again_when_all_was_given_back)
 {
-    (void)state;
     void *most = heap_take(NETWORK_HEAP_BYTES / 16 * 15);
     assert_non_null(most);
     assert_null(heap_take(NETWORK_HEAP_BYTES / 8));
     heap_give_back(most);
 }
 
-static void test_heap_refuses_more_than_it_has(void **state)
+TEST(test_heap_refuses_more_than_it_has)
 {
-    (void)state;
     assert_null(heap_take(NETWORK_HEAP_BYTES));
     assert_null(heap_take(SIZE_MAX));
     assert_null(heap_take_zeros(SIZE_MAX / 2, 4));
@@ -109,9 +102,8 @@ static void test_heap_refuses_more_than_it_has(void **state)
     heap_give_back(nothing);
 }
 
-static void test_heap_grows_to_its_limit_before_it_uses_its_reserve(void **state)
+TEST(test_heap_grows_to_its_limit_before_it_uses_its_reserve)
 {
-    (void)state;
     const size_t bytes = 1u << 16;
     void **last = NULL, **next;
     world_is_full = false;
@@ -132,11 +124,5 @@ static void test_heap_grows_to_its_limit_before_it_uses_its_reserve(void **state
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_heap_pieces_keep_what_stands_in_them),
-        cmocka_unit_test(test_heap_is_one_piece_again_when_all_was_given_back),
-        cmocka_unit_test(test_heap_refuses_more_than_it_has),
-        cmocka_unit_test(test_heap_grows_to_its_limit_before_it_uses_its_reserve),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* Access to user memory while another core changes it. The trap flag stands in for that core: each
  * test repeats its call with the change after the first instruction, the second, and so on. */
 #include <errno.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space_internal.h"
 #include "objects/linux/process/lending.h"
+#include "tests/unit/support/test.h"
 
 static volatile uint32_t memory[2];
 static volatile uint32_t addend;
@@ -88,9 +83,8 @@ static bool end_race(void)
     return steps_left <= 0;
 }
 
-static void test_text_that_loses_its_nul_is_terminated_at_its_length(void **state)
+TEST(test_text_that_loses_its_nul_is_terminated_at_its_length)
 {
-    (void)state;
     unsigned lengths = 0;
     for (int steps = 1;; steps++) {
         char text[] = "stale bytes";
@@ -104,9 +98,8 @@ static void test_text_that_loses_its_nul_is_terminated_at_its_length(void **stat
     assert_int_equal(lengths, 1u << 1 | 1u << 2);
 }
 
-static void test_compare_and_swap_loses_no_update_and_recalls_when_it_fails(void **state)
+TEST(test_compare_and_swap_loses_no_update_and_recalls_when_it_fails)
 {
-    (void)state;
     unsigned failures = 0;
     for (int steps = 1;; steps++) {
         start_race(steps, 0, 1);
@@ -121,9 +114,8 @@ static void test_compare_and_swap_loses_no_update_and_recalls_when_it_fails(void
     assert_int_equal(program_compare_and_swap((uintptr_t)memory + 1, 0, 1), -EFAULT);
 }
 
-static void test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces(void **state)
+TEST(test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces)
 {
-    (void)state;
     const uint64_t border = ABI_WORLD_BASE + PAGE_BYTES; /* in a space that overlaps */
     regions[0] = (struct region){.end = border, .next = &regions[1]};
     regions[1] = (struct region){.first = border, .end = border + PAGE_BYTES, .shared = true};
@@ -137,10 +129,5 @@ static void test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces(voi
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_text_that_loses_its_nul_is_terminated_at_its_length),
-        cmocka_unit_test(test_compare_and_swap_loses_no_update_and_recalls_when_it_fails),
-        cmocka_unit_test(test_only_a_buffer_that_reaches_shared_memory_stops_other_spaces),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* The relay of object links: its frames, its stream and its JSON lines. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "objects/programs/relay/limits.h"
 #include "objects/programs/relay/message.h"
 #include "objects/programs/relay/stream.h"
+#include "tests/unit/support/test.h"
 
 static struct frame frame, decoded;
 
@@ -30,9 +26,8 @@ static bool decode(size_t bytes)
     return is_valid;
 }
 
-static void test_frame_of_wrong_kind_or_length_is_refused(void **state)
+TEST(test_frame_of_wrong_kind_or_length_is_refused)
 {
-    (void)state;
     for (uint32_t bytes = 0; bytes < sizeof frame + 8; bytes++) {
         const bool fits = bytes >= 16 && bytes <= 8192;
         const bool expected[] = {false, fits, fits, bytes == 24, fits, false};
@@ -45,12 +40,11 @@ static void test_frame_of_wrong_kind_or_length_is_refused(void **state)
     }
 }
 
-static void test_stream_delivers_each_byte_once_across_connections(void **state)
+TEST(test_stream_delivers_each_byte_once_across_connections)
 {
     struct stream ends[2] = {0};
     uint64_t written[2] = {0}, delivered[2] = {0};
     bool is_cut[2] = {false};
-    (void)state;
     for (unsigned step = 0; step < 6000; step++) {
         const unsigned side = below(2);
         const bool is_calm = step >= 5000;
@@ -77,10 +71,9 @@ static void test_stream_delivers_each_byte_once_across_connections(void **state)
     }
 }
 
-static void test_stream_refuses_impossible_acknowledgement(void **state)
+TEST(test_stream_refuses_impossible_acknowledgement)
 {
     struct stream stream = {0};
-    (void)state;
     buffer_add(&stream.output, "abcd", 4);
     assert_false(stream_resume(&stream, 1));
     assert_true(stream_next(&stream, &frame) && stream_resume(&stream, 2));
@@ -91,10 +84,9 @@ static void test_stream_refuses_impossible_acknowledgement(void **state)
     stream_free(&stream);
 }
 
-static void test_stream_refuses_endless_line(void **state)
+TEST(test_stream_refuses_endless_line)
 {
     struct stream stream = {0};
-    (void)state;
     frame = (struct frame){.kind = FRAME_DATA, .bytes = FRAME_DATA_BYTES_MAX};
     while (stream_receive(&stream, &frame))
         assert_true(stream.input.bytes <= MESSAGE_BYTES_MAX + FRAME_DATA_BYTES_MAX);
@@ -102,10 +94,9 @@ static void test_stream_refuses_endless_line(void **state)
     stream_free(&stream);
 }
 
-static void test_message_with_too_many_values_is_skipped(void **state)
+TEST(test_message_with_too_many_values_is_skipped)
 {
     struct buffer lines = {0};
-    (void)state;
     for (unsigned i = 0; i < 100000; i++)
         buffer_add(&lines, i == 0 ? "[{}" : ",{}", 3);
     buffer_add(&lines, "]\ntrue\n", 7);
@@ -116,12 +107,5 @@ static void test_message_with_too_many_values_is_skipped(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_frame_of_wrong_kind_or_length_is_refused),
-        cmocka_unit_test(test_stream_delivers_each_byte_once_across_connections),
-        cmocka_unit_test(test_stream_refuses_impossible_acknowledgement),
-        cmocka_unit_test(test_stream_refuses_endless_line),
-        cmocka_unit_test(test_message_with_too_many_values_is_skipped),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

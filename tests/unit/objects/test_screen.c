@@ -1,16 +1,12 @@
 /* objects/session/screen.h: a terminal that comes late shows what one shows that saw everything. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <vterm.h>
 
 #include "objects/session/screen.h"
+#include "tests/unit/support/test.h"
 
 enum { MEMORY_BYTES = 1200 * 1024, COLUMNS = 40, ROWS = 8 };
 
@@ -144,9 +140,8 @@ static void expect_late_is_same(struct pair *pair, const char *more, const char 
     vterm_free(late);
 }
 
-static void test_screen_of_lines_is_shown_as_they_were_said(void **state)
+TEST(test_screen_of_lines_is_shown_as_they_were_said)
 {
-    (void)state;
     static struct pair pair;
     const char *piece;
     begin(&pair, COLUMNS, ROWS);
@@ -157,9 +152,8 @@ static void test_screen_of_lines_is_shown_as_they_were_said(void **state)
     end(&pair);
 }
 
-static void test_screen_keeps_lines_above_it(void **state)
+TEST(test_screen_keeps_lines_above_it)
 {
-    (void)state;
     static struct pair pair;
     const char *piece;
     char line[32];
@@ -175,9 +169,8 @@ static void test_screen_keeps_lines_above_it(void **state)
     end(&pair);
 }
 
-static void test_screen_full_of_colours_outlives_its_output(void **state)
+TEST(test_screen_full_of_colours_outlives_its_output)
 {
-    (void)state;
     static struct pair pair;
     begin(&pair, COLUMNS, ROWS);
     say(&pair, ">>> edit()\r\n\x1b[?1049h\x1b[2J\x1b[H\x1b[1;44mtitle\x1b[K\x1b[0m"
@@ -192,9 +185,8 @@ static void test_screen_full_of_colours_outlives_its_output(void **state)
     end(&pair);
 }
 
-static void test_screen_cursor_behind_the_last_column_stays_there(void **state)
+TEST(test_screen_cursor_behind_the_last_column_stays_there)
 {
-    (void)state;
     static struct pair pair;
     begin(&pair, 10, 4);
     say(&pair, "0123456789");
@@ -215,9 +207,8 @@ static void test_screen_cursor_behind_the_last_column_stays_there(void **state)
 }
 
 /* Kept output and pictures lie in pieces, which may end amid a character. */
-static void test_screen_character_that_lies_in_two_pieces_is_whole(void **state)
+TEST(test_screen_character_that_lies_in_two_pieces_is_whole)
 {
-    (void)state;
     static struct pair pair;
     for (int shift = 0; shift < 4; shift++) {
         begin(&pair, COLUMNS, ROWS);
@@ -231,9 +222,8 @@ static void test_screen_character_that_lies_in_two_pieces_is_whole(void **state)
     }
 }
 
-static void test_screen_without_room_for_a_picture_says_so(void **state)
+TEST(test_screen_without_room_for_a_picture_says_so)
 {
-    (void)state;
     static struct pair pair;
     begin(&pair, 900, 900);
     say(&pair, "text");
@@ -317,9 +307,8 @@ static const char *any_fragment(bool *alternate)
     return fragment;
 }
 
-static void test_screen_of_any_output_is_the_same_late(void **state)
+TEST(test_screen_of_any_output_is_the_same_late)
 {
-    (void)state;
     static struct pair pair;
     unsigned long first = number_of("EIDOLON_TEST_SEED", 1);
     unsigned long rounds = number_of("EIDOLON_TEST_ROUNDS", 300);
@@ -345,14 +334,5 @@ static int set_up(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_screen_of_lines_is_shown_as_they_were_said),
-        cmocka_unit_test(test_screen_keeps_lines_above_it),
-        cmocka_unit_test(test_screen_full_of_colours_outlives_its_output),
-        cmocka_unit_test(test_screen_cursor_behind_the_last_column_stays_there),
-        cmocka_unit_test(test_screen_character_that_lies_in_two_pieces_is_whole),
-        cmocka_unit_test(test_screen_without_room_for_a_picture_says_so),
-        cmocka_unit_test(test_screen_of_any_output_is_the_same_late),
-    };
-    return cmocka_run_group_tests(tests, set_up, NULL);
+    return tests_run(set_up, NULL);
 }

@@ -1,14 +1,9 @@
 /* The rule by which users share a table, and how rarely it scans. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/credentials.h"
 #include "objects/linux/process/shortage.h"
+#include "tests/unit/support/test.h"
 
 enum { LIMIT = 8000, SHARE = 7000, USERS = 20, STEPS = 200000 };
 
@@ -66,33 +61,29 @@ static int empty_tables(void **state)
     return 0;
 }
 
-static void test_shortage_each_user_gets_half_of_the_rest_and_root_all(void **state)
+TEST(test_shortage_each_user_gets_half_of_the_rest_and_root_all, empty_tables)
 {
-    (void)state;
     assert_int_equal(fill(SHORTAGE_TIMERS, 1), SHARE / 2);
     assert_int_equal(fill(SHORTAGE_TIMERS, 2), SHARE / 4);
     assert_int_equal(fill(SHORTAGE_TIMERS, 0), LIMIT - SHARE / 4 * 3);
 }
 
-static void test_shortage_a_server_keeps_growing_beside_a_larger_leak(void **state)
+TEST(test_shortage_a_server_keeps_growing_beside_a_larger_leak, empty_tables)
 {
-    (void)state;
     assert_true(take(SHORTAGE_PROCESSES, 1, 1000));
     assert_int_equal(fill(SHORTAGE_PROCESSES, 2), (SHARE - 1000) * 16 / 17);
     assert_true(fill(SHORTAGE_PROCESSES, 1) > 1250);
 }
 
-static void test_shortage_a_limit_per_user_holds_for_root(void **state)
+TEST(test_shortage_a_limit_per_user_holds_for_root, empty_tables)
 {
-    (void)state;
     assert_int_equal(shortage_limit_for_user(SHARE / 2), LIMIT);
     assert_int_equal(fill(SHORTAGE_INOTIFY_WATCHES, 1), SHARE / 2);
     assert_int_equal(fill(SHORTAGE_INOTIFY_WATCHES, 0), SHARE / 2);
 }
 
-static void test_shortage_is_reported_from_a_refusal_until_clear_relief(void **state)
+TEST(test_shortage_is_reported_from_a_refusal_until_clear_relief, empty_tables)
 {
-    (void)state;
     assert_false(take(SHORTAGE_TIMERS, 1, SHARE));
     assert_int_equal(shortages_now(), 0);
     fill(SHORTAGE_TIMERS, 1);
@@ -102,9 +93,8 @@ static void test_shortage_is_reported_from_a_refusal_until_clear_relief(void **s
     assert_int_equal(shortages_now(), 0);
 }
 
-static void test_shortage_scans_neither_for_a_repeated_refusal_nor_for_each_entry(void **state)
+TEST(test_shortage_scans_neither_for_a_repeated_refusal_nor_for_each_entry, empty_tables)
 {
-    (void)state;
     assert_true(take(SHORTAGE_TIMERS, 1, SHARE / 2));
     assert_int_equal(scans, 0);
     for (int i = 0; i < 1000; i++)
@@ -117,9 +107,8 @@ static void test_shortage_scans_neither_for_a_repeated_refusal_nor_for_each_entr
     assert_in_range(scans, 2, 10);
 }
 
-static void test_shortage_remembered_counts_never_change_an_answer(void **state)
+TEST(test_shortage_remembered_counts_never_change_an_answer, empty_tables)
 {
-    (void)state;
     uint64_t random = 1;
     for (int step = 0; step < STEPS; step++) {
         random = random * 6364136223846793005ull + 1442695040888963407ull;
@@ -133,17 +122,7 @@ static void test_shortage_remembered_counts_never_change_an_answer(void **state)
     }
 }
 
-#define TEST(function) cmocka_unit_test_setup(function, empty_tables)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_shortage_each_user_gets_half_of_the_rest_and_root_all),
-        TEST(test_shortage_a_server_keeps_growing_beside_a_larger_leak),
-        TEST(test_shortage_a_limit_per_user_holds_for_root),
-        TEST(test_shortage_is_reported_from_a_refusal_until_clear_relief),
-        TEST(test_shortage_scans_neither_for_a_repeated_refusal_nor_for_each_entry),
-        TEST(test_shortage_remembered_counts_never_change_an_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

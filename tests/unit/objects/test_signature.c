@@ -1,18 +1,14 @@
 /* objects/ssh/signature.h: signatures of OpenSSH and OpenSSL are valid, and no others. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 
 #include "objects/ssh/signature.h"
 #include "objects/ssh/wire.h"
 #include "tests/unit/support/random_set_up.h"
 #include "tests/unit/support/ssh_signatures.h"
+#include "tests/unit/support/test.h"
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
@@ -70,9 +66,8 @@ static bool is_valid(const struct proof *proof)
                            proof->message.at, proof->message.count);
 }
 
-static void test_signature_of_each_algorithm_is_valid(void **state)
+TEST(test_signature_of_each_algorithm_is_valid)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(signatures_good); i++) {
         struct proof proof = proof_of(&signatures_good[i]);
         print_message("%s: %s\n", signatures_good[i].name, proof.algorithm);
@@ -93,9 +88,8 @@ static void assert_no_change_is_valid(struct proof *proof, struct bytes part, si
     }
 }
 
-static void test_signature_changed_anywhere_is_not_valid(void **state)
+TEST(test_signature_changed_anywhere_is_not_valid)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(signatures_good); i++) {
         struct proof proof = proof_of(&signatures_good[i]);
         size_t step = proof.key.count > 1000 ? 211 : 7;
@@ -107,9 +101,8 @@ static void test_signature_changed_anywhere_is_not_valid(void **state)
     }
 }
 
-static void test_signature_cut_anywhere_is_not_valid(void **state)
+TEST(test_signature_cut_anywhere_is_not_valid)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(signatures_good); i++) {
         struct proof whole = proof_of(&signatures_good[i]), cut = whole;
         size_t step = whole.key.count > 1000 ? 97 : 1;
@@ -129,9 +122,8 @@ static void test_signature_cut_anywhere_is_not_valid(void **state)
     }
 }
 
-static void test_signature_by_another_algorithm_than_asked_for_is_not_valid(void **state)
+TEST(test_signature_by_another_algorithm_than_asked_for_is_not_valid)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(signatures_good); i++) {
         struct proof proof = proof_of(&signatures_good[i]);
         for (size_t j = 0; j < COUNT(signatures_good); j++) {
@@ -147,9 +139,8 @@ static void test_signature_by_another_algorithm_than_asked_for_is_not_valid(void
     }
 }
 
-static void test_signature_that_a_rule_forbids_is_not_valid(void **state)
+TEST(test_signature_that_a_rule_forbids_is_not_valid)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(signatures_refused); i++) {
         struct proof proof = proof_of(&signatures_refused[i]);
         print_message("%s\n", signatures_refused[i].name);
@@ -158,9 +149,8 @@ static void test_signature_that_a_rule_forbids_is_not_valid(void **state)
     }
 }
 
-static void test_algorithm_that_is_old_or_cut_is_not_known(void **state)
+TEST(test_algorithm_that_is_old_or_cut_is_not_known)
 {
-    (void)state;
     const char *const names[] = {"ssh-rsa",      "ssh-dss", "ssh-ed2551",
                                  "ssh-ed25519x", "",        "rsa-sha2-"};
     for (size_t i = 0; i < COUNT(names); i++) {
@@ -170,13 +160,5 @@ static void test_algorithm_that_is_old_or_cut_is_not_known(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_signature_of_each_algorithm_is_valid),
-        cmocka_unit_test(test_signature_changed_anywhere_is_not_valid),
-        cmocka_unit_test(test_signature_cut_anywhere_is_not_valid),
-        cmocka_unit_test(test_signature_by_another_algorithm_than_asked_for_is_not_valid),
-        cmocka_unit_test(test_signature_that_a_rule_forbids_is_not_valid),
-        cmocka_unit_test(test_algorithm_that_is_old_or_cut_is_not_known),
-    };
-    return cmocka_run_group_tests_name("signature", tests, test_random_set_up, NULL);
+    return tests_run(test_random_set_up, NULL);
 }

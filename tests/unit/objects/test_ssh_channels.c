@@ -1,15 +1,10 @@
 /* objects/ssh/ssh.h: what a client that has logged in gets, also while keys are renewed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/random_set_up.h"
 #include "tests/unit/support/ssh_server.h"
+#include "tests/unit/support/test.h"
 
 static struct wire_writer request(uint32_t number, const char *kind, bool wants_answer)
 {
@@ -44,9 +39,8 @@ static void send_number(enum message kind, uint32_t number)
     send_message(&writer);
 }
 
-static void test_command_and_login_name_reach_the_service(void **state)
+TEST(test_command_and_login_name_reach_the_service, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_channel(100, 100);
     struct wire_writer writer = request(number, "exec", true);
@@ -68,9 +62,8 @@ static uint8_t pattern(size_t at)
 }
 
 /* A part of the input always waits, so that it lies across the ring's end now and then. */
-static void test_input_is_kept_until_it_is_taken(void **state)
+TEST(test_input_is_kept_until_it_is_taken, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     uint8_t data[10000];
@@ -99,9 +92,8 @@ static void test_input_is_kept_until_it_is_taken(void **state)
     assert_false(ssh_is_over(server));
 }
 
-static void test_input_beyond_the_window_ends(void **state)
+TEST(test_input_beyond_the_window_ends, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     static uint8_t data[SSH_WINDOW_BYTES];
@@ -111,9 +103,8 @@ static void test_input_beyond_the_window_ends(void **state)
     expect_end("more than a channel takes");
 }
 
-static void test_output_keeps_to_the_clients_window_and_packets(void **state)
+TEST(test_output_keeps_to_the_clients_window_and_packets, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(250, 100);
     char text[400];
@@ -140,9 +131,8 @@ static void test_output_keeps_to_the_clients_window_and_packets(void **state)
 }
 
 /* Write numbered bytes until `total`, while the client reads, and asks for new keys now and then. */
-static void test_output_amid_new_keys_comes_whole(void **state)
+TEST(test_output_amid_new_keys_comes_whole, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     (void)open_shell(UINT32_MAX, 32768);
     uint8_t piece[5000];
@@ -173,9 +163,8 @@ static void test_output_amid_new_keys_comes_whole(void **state)
     assert_false(ssh_is_over(server));
 }
 
-static void test_answers_wait_while_keys_are_renewed(void **state)
+TEST(test_answers_wait_while_keys_are_renewed, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     server->out.packets = SSH_KEY_PACKETS_MAX;
@@ -190,9 +179,8 @@ static void test_answers_wait_while_keys_are_renewed(void **state)
     expect_nothing();
 }
 
-static void test_requests_without_end_amid_new_keys_end(void **state)
+TEST(test_requests_without_end_amid_new_keys_end, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     server->out.packets = SSH_KEY_PACKETS_MAX;
@@ -205,9 +193,8 @@ static void test_requests_without_end_amid_new_keys_end(void **state)
     expect_end("too many requests");
 }
 
-static void test_client_that_reads_nothing_is_not_listened_to(void **state)
+TEST(test_client_that_reads_nothing_is_not_listened_to, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint8_t packet[128], question[32];
     struct wire_writer writer =
@@ -231,9 +218,8 @@ static void test_client_that_reads_nothing_is_not_listened_to(void **state)
     expect_nothing();
 }
 
-static void test_end_of_a_command_has_its_status(void **state)
+TEST(test_end_of_a_command_has_its_status, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     (void)ssh_channel_write(seen.channel, SSH_OUTPUT, "last", 4);
@@ -256,9 +242,8 @@ static void test_end_of_a_command_has_its_status(void **state)
 }
 
 /* PuTTY asks such things amid output, and ends the connection for an answer that comes too late. */
-static void test_request_behind_the_end_is_not_answered(void **state)
+TEST(test_request_behind_the_end_is_not_answered, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     ssh_channel_close(seen.channel, 0);
@@ -279,9 +264,8 @@ static void test_request_behind_the_end_is_not_answered(void **state)
     assert_false(ssh_is_over(server));
 }
 
-static void test_refused_shell_says_why(void **state)
+TEST(test_refused_shell_says_why, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     (void)open_shell(1000, 1000);
     ssh_channel_refuse(seen.channel, "no such session");
@@ -293,9 +277,8 @@ static void test_refused_shell_says_why(void **state)
     (void)expect_message(MESSAGE_CHANNEL_REQUEST);
 }
 
-static void test_channel_that_the_client_closes_is_gone(void **state)
+TEST(test_channel_that_the_client_closes_is_gone, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     send_number(MESSAGE_CHANNEL_CLOSE, number);
@@ -306,9 +289,8 @@ static void test_channel_that_the_client_closes_is_gone(void **state)
     expect_end("a channel that there is not");
 }
 
-static void test_channels_are_bounded(void **state)
+TEST(test_channels_are_bounded, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     for (int i = 0; i < SSH_CHANNELS_MAX; i++)
         (void)open_channel(1000, 1000);
@@ -323,9 +305,8 @@ static void test_channels_are_bounded(void **state)
     assert_int_equal(open_channel(1000, 1000), 5);
 }
 
-static void test_channels_that_write_without_end_take_turns(void **state)
+TEST(test_channels_that_write_without_end_take_turns, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     static char text[8000];
     log_in();
     (void)open_shell(UINT32_MAX, 32768);
@@ -359,9 +340,8 @@ static void ask_for_way(const char *address, uint32_t port)
     send_message(&writer);
 }
 
-static void test_way_is_open_when_its_service_says_so(void **state)
+TEST(test_way_is_open_when_its_service_says_so, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     ask_for_way("localhost", 8080);
     expect_nothing();
@@ -376,9 +356,8 @@ static void test_way_is_open_when_its_service_says_so(void **state)
     assert_int_equal(seen.reserved, 1);
 }
 
-static void test_signal_interrupts(void **state)
+TEST(test_signal_interrupts, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     log_in();
     uint32_t number = open_shell(1000, 1000);
     struct wire_writer writer = request(number, "signal", false);
@@ -388,11 +367,8 @@ static void test_signal_interrupts(void **state)
     expect_nothing();
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, ssh_set_up, ssh_tear_down)
-
-static void test_a_widened_window_keeps_all_input_in_order(void **state)
+TEST(test_a_widened_window_keeps_all_input_in_order, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     static uint8_t data[SSH_WIDE_WINDOW_BYTES], kept[SSH_WIDE_WINDOW_BYTES];
     const size_t piece = SSH_DATA_BYTES_MAX;
     for (size_t i = 0; i < sizeof data; i++)
@@ -415,24 +391,5 @@ static void test_a_widened_window_keeps_all_input_in_order(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_command_and_login_name_reach_the_service),
-        TEST(test_a_widened_window_keeps_all_input_in_order),
-        TEST(test_input_is_kept_until_it_is_taken),
-        TEST(test_input_beyond_the_window_ends),
-        TEST(test_output_keeps_to_the_clients_window_and_packets),
-        TEST(test_output_amid_new_keys_comes_whole),
-        TEST(test_answers_wait_while_keys_are_renewed),
-        TEST(test_requests_without_end_amid_new_keys_end),
-        TEST(test_client_that_reads_nothing_is_not_listened_to),
-        TEST(test_end_of_a_command_has_its_status),
-        TEST(test_request_behind_the_end_is_not_answered),
-        TEST(test_refused_shell_says_why),
-        TEST(test_channel_that_the_client_closes_is_gone),
-        TEST(test_channels_are_bounded),
-        TEST(test_channels_that_write_without_end_take_turns),
-        TEST(test_way_is_open_when_its_service_says_so),
-        TEST(test_signal_interrupts),
-    };
-    return cmocka_run_group_tests_name("ssh_channels", tests, test_random_set_up, NULL);
+    return tests_run(test_random_set_up, NULL);
 }

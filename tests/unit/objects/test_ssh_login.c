@@ -1,15 +1,10 @@
 /* objects/ssh/ssh.h: how a client comes in: the exchange of keys, and its login. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/random_set_up.h"
 #include "tests/unit/support/ssh_server.h"
+#include "tests/unit/support/test.h"
 
 /* --- Keys ------------------------------------------------------------------------------------- */
 
@@ -25,27 +20,24 @@ static void come_in(enum client_method method, enum cipher_kind cipher, bool str
     (void)ssh_set_up(NULL);
 }
 
-static void test_keys_are_exchanged_by_each_method(void **state)
+TEST(test_keys_are_exchanged_by_each_method, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     for (enum client_method method = CLIENT_CURVE; method <= CLIENT_MLKEM; method++) {
         come_in(method, CIPHER_CHACHA20, true);
         come_in(method, CIPHER_CHACHA20, false);
     }
 }
 
-static void test_client_comes_in_by_each_cipher(void **state)
+TEST(test_client_comes_in_by_each_cipher, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     for (enum cipher_kind cipher = CIPHER_CHACHA20; cipher < CIPHER_KINDS; cipher++) {
         come_in(CLIENT_CURVE, cipher, true);
         come_in(CLIENT_SNTRUP, cipher, false);
     }
 }
 
-static void test_first_exchange_with_anything_amid_it_ends(void **state)
+TEST(test_first_exchange_with_anything_amid_it_ends, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     ssh_client_greet(&client, server);
     client.strict = true;
     (void)expect_message(MESSAGE_KEXINIT);
@@ -56,9 +48,8 @@ static void test_first_exchange_with_anything_amid_it_ends(void **state)
     expect_end("during the first key exchange");
 }
 
-static void test_first_exchange_behind_anything_ends(void **state)
+TEST(test_first_exchange_behind_anything_ends, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     ssh_client_greet(&client, server);
     client.strict = true;
     (void)expect_message(MESSAGE_KEXINIT);
@@ -69,9 +60,8 @@ static void test_first_exchange_behind_anything_ends(void **state)
     expect_end("before the first exchange");
 }
 
-static void test_altered_packet_ends_the_connection(void **state)
+TEST(test_altered_packet_ends_the_connection, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     for (enum cipher_kind cipher = CIPHER_CHACHA20; cipher < CIPHER_KINDS; cipher++) {
         ssh_client_begin(&client, server, CLIENT_CURVE, cipher, true);
         (void)expect_message(MESSAGE_EXT_INFO);
@@ -85,25 +75,22 @@ static void test_altered_packet_ends_the_connection(void **state)
     }
 }
 
-static void test_request_before_the_login_ends(void **state)
+TEST(test_request_before_the_login_ends, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     ssh_client_begin(&client, server, CLIENT_CURVE, CIPHER_CHACHA20, true);
     (void)expect_message(MESSAGE_EXT_INFO);
     ask_for_channel(100, 100);
     expect_end("not logged in");
 }
 
-static void test_other_protocol_is_told_what_is_spoken_here(void **state)
+TEST(test_other_protocol_is_told_what_is_spoken_here, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     assert_int_equal(ssh_receive(server, "GET / HTTP/1.1\r\nHost: x\r\n", 25), 16);
     assert_true(ssh_is_over(server));
 }
 
-static void test_refusal_without_a_server_is_a_packet_of_its_own(void **state)
+TEST(test_refusal_without_a_server_is_a_packet_of_its_own, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     uint8_t text[SSH_REFUSAL_BYTES];
     size_t bytes = ssh_write_refusal(text, "no room"), greeting = strlen(ssh_greeting) + 2;
     assert_in_range(bytes, greeting + 16, sizeof text);
@@ -116,9 +103,8 @@ static void test_refusal_without_a_server_is_a_packet_of_its_own(void **state)
 
 /* --- Login ------------------------------------------------------------------------------------ */
 
-static void test_login_with_another_key_or_name_is_refused(void **state)
+TEST(test_login_with_another_key_or_name_is_refused, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     uint8_t public_key[32], other_key[64];
     crypto_sign_keypair(public_key, other_key);
     ssh_client_begin(&client, server, CLIENT_CURVE, CIPHER_CHACHA20, true);
@@ -129,9 +115,8 @@ static void test_login_with_another_key_or_name_is_refused(void **state)
     assert_true(ssh_is_logged_in(server));
 }
 
-static void test_login_signed_by_another_key_is_refused(void **state)
+TEST(test_login_signed_by_another_key_is_refused, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     uint8_t public_key[32], mixed_key[64];
     crypto_sign_keypair(public_key, mixed_key);
     memcpy(mixed_key + 32, owner_key + 32, 32);
@@ -161,9 +146,8 @@ static void begin_login(void)
     (void)expect_message(MESSAGE_SERVICE_ACCEPT);
 }
 
-static void test_login_is_tried_a_bounded_number_of_times(void **state)
+TEST(test_login_is_tried_a_bounded_number_of_times, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     begin_login();
     for (int i = 0; i < SSH_TRIES_MAX; i++) {
         ask_to_log_in("none");
@@ -173,9 +157,8 @@ static void test_login_is_tried_a_bounded_number_of_times(void **state)
     expect_end("too many keys");
 }
 
-static void test_client_without_a_key_is_told_what_to_do(void **state)
+TEST(test_client_without_a_key_is_told_what_to_do, ssh_set_up, ssh_tear_down)
 {
-    (void)state;
     begin_login();
     ask_to_log_in("keyboard-interactive");
     struct wire_reader reader = expect_message(MESSAGE_LOGIN_BANNER);
@@ -183,23 +166,7 @@ static void test_client_without_a_key_is_told_what_to_do(void **state)
     (void)expect_message(MESSAGE_LOGIN_FAILURE);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, ssh_set_up, ssh_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_keys_are_exchanged_by_each_method),
-        TEST(test_client_comes_in_by_each_cipher),
-        TEST(test_first_exchange_with_anything_amid_it_ends),
-        TEST(test_first_exchange_behind_anything_ends),
-        TEST(test_altered_packet_ends_the_connection),
-        TEST(test_request_before_the_login_ends),
-        TEST(test_other_protocol_is_told_what_is_spoken_here),
-        TEST(test_refusal_without_a_server_is_a_packet_of_its_own),
-        TEST(test_login_with_another_key_or_name_is_refused),
-        TEST(test_login_signed_by_another_key_is_refused),
-        TEST(test_login_is_tried_a_bounded_number_of_times),
-        TEST(test_client_without_a_key_is_told_what_to_do),
-    };
-    return cmocka_run_group_tests_name("ssh_login", tests, test_random_set_up, NULL);
+    return tests_run(test_random_set_up, NULL);
 }

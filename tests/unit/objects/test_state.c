@@ -1,15 +1,10 @@
 /* objects/core/state.h: new variables and conversions, over several forms. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "objects/core/console.h"
 #include "objects/core/state.h"
+#include "tests/unit/support/test.h"
 
 static _Alignas(STATE_ALIGNMENT) uint8_t arena[1 << 16];
 static size_t arena_used;
@@ -69,9 +64,8 @@ static bool adopt(unsigned form, const uint64_t *slots, size_t slot_count)
     return state_adopt(&code, form);
 }
 
-static void test_state_of_each_form_gets_the_first_conversion_of_each_structure(void **state)
+TEST(test_state_of_each_form_gets_the_first_conversion_of_each_structure)
 {
-    (void)state;
     static const char *const expected[] = {[1] = "ab", [2] = "bc", [3] = "c", [4] = ""};
     for (unsigned form = 1; form <= 4; form++) {
         assert_true(adopt(form, NULL, 0));
@@ -79,9 +73,8 @@ static void test_state_of_each_form_gets_the_first_conversion_of_each_structure(
     }
 }
 
-static void test_state_variables_stay_in_place_when_more_are_added(void **state)
+TEST(test_state_variables_stay_in_place_when_more_are_added)
 {
-    (void)state;
     const uint64_t slots[] = {1, 0, 5000, 8};
     assert_true(adopt(4, slots, 1));
     uint8_t *first = state_variables[0];
@@ -94,9 +87,8 @@ static void test_state_variables_stay_in_place_when_more_are_added(void **state)
 }
 
 /* The leak checker sees whether reserved blocks are released. */
-static void test_state_without_memory_is_left_unchanged(void **state)
+TEST(test_state_without_memory_is_left_unchanged)
 {
-    (void)state;
     const uint64_t too_large[] = {1, 0, 5000, 8, sizeof arena}, small[] = {1, 0, 5000, 8, 8};
     void **before = state_variables;
     assert_false(adopt(1, too_large, 5));
@@ -110,9 +102,5 @@ static void test_state_without_memory_is_left_unchanged(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_state_of_each_form_gets_the_first_conversion_of_each_structure),
-        cmocka_unit_test(test_state_variables_stay_in_place_when_more_are_added),
-        cmocka_unit_test(test_state_without_memory_is_left_unchanged)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* objects/world/tar/tar_reader.h: archives that are whole, cut off, damaged or too large. Those of
  * real tools are in tests/linux/test_archives.py. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/world/tar/tar_reader.h"
 #include "tests/unit/support/small_tree.h"
+#include "tests/unit/support/test.h"
 
 #define BLOCK_BYTES 512u
 
@@ -103,9 +98,8 @@ static int end(void **state)
     return small_tree_used() == 0 ? 0 : -1;
 }
 
-static void test_tar_in_pieces_of_any_size_makes_the_same(void **state)
+TEST(test_tar_in_pieces_of_any_size_makes_the_same, begin, end)
 {
-    (void)state;
     static const size_t extents[] = {1, 7, 511, 512, 513, 100000};
     char text[6];
     add("folder/", '5', "", NULL, 0);
@@ -124,9 +118,8 @@ static void test_tar_in_pieces_of_any_size_makes_the_same(void **state)
     }
 }
 
-static void test_tar_cut_off_keeps_whole_members_only(void **state)
+TEST(test_tar_cut_off_keeps_whole_members_only, begin, end)
 {
-    (void)state;
     add("first", '0', "", NULL, 1000);
     add("second", '0', "", NULL, 1000);
     bytes -= 1;
@@ -136,17 +129,15 @@ static void test_tar_cut_off_keeps_whole_members_only(void **state)
     assert_null(find("/second"));
 }
 
-static void test_tar_without_an_end_mark_is_cut_off(void **state)
+TEST(test_tar_without_an_end_mark_is_cut_off, begin, end)
 {
-    (void)state;
     add("first", '0', "", NULL, 0);
     assert_false(take(0, 100));
     assert_non_null(strstr(present, "it ends too early"));
 }
 
-static void test_tar_damaged_head_is_told_with_its_place(void **state)
+TEST(test_tar_damaged_head_is_told_with_its_place, begin, end)
 {
-    (void)state;
     add("first", '0', "", NULL, 0);
     add("second", '0', "", NULL, 0);
     archive[BLOCK_BYTES] ^= 1;
@@ -155,9 +146,8 @@ static void test_tar_damaged_head_is_told_with_its_place(void **state)
     assert_non_null(strstr(present, "damaged"));
 }
 
-static void test_tar_names_with_two_dots_are_left_out(void **state)
+TEST(test_tar_names_with_two_dots_are_left_out, begin, end)
 {
-    (void)state;
     add("../out", '0', "", NULL, 10);
     add("a/../../out", '0', "", NULL, 10);
     add("in", '0', "", NULL, 10);
@@ -168,9 +158,8 @@ static void test_tar_names_with_two_dots_are_left_out(void **state)
     assert_null(find("/out"));
 }
 
-static void test_tar_size_that_lies_costs_no_memory(void **state)
+TEST(test_tar_size_that_lies_costs_no_memory, begin, end)
 {
-    (void)state;
     add("huge", '0', "", NULL, 077777777777);
     bytes = 2 * BLOCK_BYTES;
     assert_false(take(0, 100));
@@ -178,9 +167,8 @@ static void test_tar_size_that_lies_costs_no_memory(void **state)
     assert_null(find("/huge"));
 }
 
-static void test_tar_without_memory_for_a_file_leaves_none_of_it(void **state)
+TEST(test_tar_without_memory_for_a_file_leaves_none_of_it, begin, end)
 {
-    (void)state;
     small_tree_begin(10);
     add("small", '0', "", NULL, 4096);
     memset(archive + bytes, 'x', 100000);
@@ -193,9 +181,8 @@ static void test_tar_without_memory_for_a_file_leaves_none_of_it(void **state)
     assert_int_equal(small_tree_used(), 1);
 }
 
-static void test_tar_holes_of_a_file_cost_nothing(void **state)
+TEST(test_tar_holes_of_a_file_cost_nothing, begin, end)
 {
-    (void)state;
     static const char records[] = "22 GNU.sparse.major=1\n22 GNU.sparse.minor=0\n"
                                   "25 GNU.sparse.name=holes\n34 GNU.sparse.realsize=1000000000\n";
     char text[4] = {0};
@@ -213,9 +200,8 @@ static void test_tar_holes_of_a_file_cost_nothing(void **state)
     assert_string_equal(text, "end");
 }
 
-static void test_tar_attributes_come_with_their_file_only(void **state)
+TEST(test_tar_attributes_come_with_their_file_only, begin, end)
 {
-    (void)state;
     static const char records[] = "30 SCHILY.xattr.user.one=a\nb=\n";
     add("head", 'x', "", records, sizeof records - 1);
     add("first", '0', "", NULL, 0);
@@ -231,9 +217,8 @@ static void test_tar_attributes_come_with_their_file_only(void **state)
 }
 
 /* For each n the n-th allocation fails: then no file is half there, and nothing is lost. */
-static void test_tar_any_allocation_may_fail(void **state)
+TEST(test_tar_any_allocation_may_fail, begin, end)
 {
-    (void)state;
     static const char records[] = "30 SCHILY.xattr.user.one=a\nb=\n";
     add("folder/", '5', "", NULL, 0);
     add("head", 'x', "", records, sizeof records - 1);
@@ -259,9 +244,8 @@ static void test_tar_any_allocation_may_fail(void **state)
     assert_true(tried > 10);
 }
 
-static void test_tar_pieces_behind_the_end_of_a_file_are_refused(void **state)
+TEST(test_tar_pieces_behind_the_end_of_a_file_are_refused, begin, end)
 {
-    (void)state;
     static const char records[] = "21 GNU.sparse.size=5\n22 GNU.sparse.map=4,3\n";
     add("head", 'x', "", records, sizeof records - 1);
     add("holes", '0', "", "abc", 3);
@@ -270,9 +254,8 @@ static void test_tar_pieces_behind_the_end_of_a_file_are_refused(void **state)
     assert_non_null(strstr(present, "contradict"));
 }
 
-static void test_tar_that_is_packed_is_told_so(void **state)
+TEST(test_tar_that_is_packed_is_told_so, begin, end)
 {
-    (void)state;
     strcpy((char *)archive, "\x1f\x8b\x08");
     bytes = BLOCK_BYTES;
     assert_false(take(0, 100));
@@ -281,21 +264,5 @@ static void test_tar_that_is_packed_is_told_so(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_tar_in_pieces_of_any_size_makes_the_same, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_cut_off_keeps_whole_members_only, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_without_an_end_mark_is_cut_off, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_damaged_head_is_told_with_its_place, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_names_with_two_dots_are_left_out, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_size_that_lies_costs_no_memory, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_without_memory_for_a_file_leaves_none_of_it, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(test_tar_holes_of_a_file_cost_nothing, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_pieces_behind_the_end_of_a_file_are_refused, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(test_tar_that_is_packed_is_told_so, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_attributes_come_with_their_file_only, begin, end),
-        cmocka_unit_test_setup_teardown(test_tar_any_allocation_may_fail, begin, end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

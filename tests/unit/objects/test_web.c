@@ -1,14 +1,9 @@
 /* VERIFY: what a browser sends is checked before it is used (objects/web/http.c, websocket.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "objects/web/http.h"
 #include "objects/web/websocket.h"
+#include "tests/unit/support/test.h"
 
 enum { LONGEST = 1000 };
 
@@ -24,9 +19,8 @@ static enum http_result read_text(const char *text, struct http_request *request
     return result;
 }
 
-static void test_web_request_for_a_socket_is_read(void **state)
+TEST(test_web_request_for_a_socket_is_read)
 {
-    (void)state;
     struct http_request request;
     assert_int_equal(read_text("GET /terminal?session=a&rows=5 HTTP/1.1\r\nHost: localhost:80\r\n"
                                "Origin: http://localhost:80\r\nCookie: x=1; eidolon=abc\r\n"
@@ -43,9 +37,8 @@ static void test_web_request_for_a_socket_is_read(void **state)
     assert_false(request.closes);
 }
 
-static void test_web_request_for_half_a_socket_is_for_none(void **state)
+TEST(test_web_request_for_half_a_socket_is_for_none)
 {
-    (void)state;
     struct http_request request;
     assert_int_equal(read_text("GET / HTTP/1.1\r\nUpgrade: websocket\r\n"
                                "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: key\r\n\r\n",
@@ -55,9 +48,8 @@ static void test_web_request_for_half_a_socket_is_for_none(void **state)
 }
 
 /* Two hosts or origins: one for who checks, another for who uses. */
-static void test_web_request_that_says_twice_who_asks_is_refused(void **state)
+TEST(test_web_request_that_says_twice_who_asks_is_refused)
 {
-    (void)state;
     struct http_request request;
     static const char *const texts[] = {
         "GET / HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n",
@@ -126,9 +118,8 @@ static void hear(struct heard *heard, const uint8_t *frames, size_t bytes, size_
     }
 }
 
-static void test_web_frames_are_the_same_however_they_are_cut(void **state)
+TEST(test_web_frames_are_the_same_however_they_are_cut)
 {
-    (void)state;
     char text[LONGEST];
     uint8_t frames[3 * LONGEST];
     struct heard whole, cut;
@@ -163,9 +154,8 @@ static void assert_read_whole(enum websocket_kind kind, size_t bytes)
     assert_string_equal(heard.text + bytes, end);
 }
 
-static void test_web_frames_at_the_bounds_of_a_length_are_read_whole(void **state)
+TEST(test_web_frames_at_the_bounds_of_a_length_are_read_whole)
 {
-    (void)state;
     assert_read_whole(WEBSOCKET_TEXT, 125);
     assert_read_whole(WEBSOCKET_TEXT, 126);
     assert_read_whole(WEBSOCKET_TEXT, 127);
@@ -181,9 +171,8 @@ static unsigned wrong_of(unsigned first, unsigned second, const char *more)
     return heard.wrong;
 }
 
-static void test_web_frames_that_break_rules_end_the_socket(void **state)
+TEST(test_web_frames_that_break_rules_end_the_socket)
 {
-    (void)state;
     static const char nothing[12];
     assert_int_equal(wrong_of(0x81, 0x01, nothing), WEBSOCKET_AGAINST_RULES); /* no mask */
     assert_int_equal(wrong_of(0xc1, 0x81, nothing), WEBSOCKET_AGAINST_RULES); /* an extension's */
@@ -198,9 +187,8 @@ static void test_web_frames_that_break_rules_end_the_socket(void **state)
 }
 
 /* The example of RFC 6455, 1.3. */
-static void test_web_socket_is_accepted_as_browsers_expect(void **state)
+TEST(test_web_socket_is_accepted_as_browsers_expect)
 {
-    (void)state;
     char accept[WEBSOCKET_ACCEPT_BYTES];
     static const char key[] = "dGhlIHNhbXBsZSBub25jZQ==";
     assert_true(websocket_accept((struct http_text){key, sizeof key - 1}, accept));
@@ -208,9 +196,8 @@ static void test_web_socket_is_accepted_as_browsers_expect(void **state)
     assert_false(websocket_accept((struct http_text){key, sizeof key - 2}, accept));
 }
 
-static void test_web_heads_have_the_shortest_length(void **state)
+TEST(test_web_heads_have_the_shortest_length)
 {
-    (void)state;
     uint8_t head[WEBSOCKET_HEAD_BYTES_MAX];
     assert_int_equal(websocket_write_head(head, WEBSOCKET_TEXT, 0), 2);
     assert_memory_equal(head, "\x81\0", 2);
@@ -228,15 +215,5 @@ static void test_web_heads_have_the_shortest_length(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_web_request_for_a_socket_is_read),
-        cmocka_unit_test(test_web_request_for_half_a_socket_is_for_none),
-        cmocka_unit_test(test_web_request_that_says_twice_who_asks_is_refused),
-        cmocka_unit_test(test_web_frames_are_the_same_however_they_are_cut),
-        cmocka_unit_test(test_web_frames_at_the_bounds_of_a_length_are_read_whole),
-        cmocka_unit_test(test_web_frames_that_break_rules_end_the_socket),
-        cmocka_unit_test(test_web_socket_is_accepted_as_browsers_expect),
-        cmocka_unit_test(test_web_heads_have_the_shortest_length),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -3,18 +3,13 @@
 #ifndef EIDOLON_TESTS_ROSTER_TEST_H
 #define EIDOLON_TESTS_ROSTER_TEST_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-
-#include <cmocka.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "include/management.h"
 #include "replicate/node/roster/private.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 8000, DATAGRAMS_MAX = 128, GENERATIONS_MAX = 64 };
 
@@ -243,8 +238,5 @@ static inline int set_up_three(void **state)
     (void)state;
     return start(3);
 }
-
-#define WITH_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
-#define WITH_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
 
 #endif

@@ -1,12 +1,7 @@
 /* A kernel of a later release, whose newest ABI is 4, and the worlds that earlier ones left. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "include/abi.h"
+#include "tests/unit/support/test.h"
 #undef ABI_VERSION
 #define ABI_VERSION 4u
 #include "replicate/world/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
@@ -23,27 +18,21 @@ static enum status check_world_of(uint32_t abi_version)
     return world_record_check(&record, 16 << 20);
 }
 
-static void test_worlds_of_every_released_abi_run_on_a_later_kernel(void **state)
+TEST(test_worlds_of_every_released_abi_run_on_a_later_kernel)
 {
-    (void)state;
     assert_int_equal(check_world_of(1), STATUS_OK);
     assert_int_equal(check_world_of(2), STATUS_OK);
     assert_int_equal(check_world_of(3), STATUS_OK);
     assert_int_equal(check_world_of(4), STATUS_OK);
 }
 
-static void test_a_world_of_a_later_abi_is_refused_by_its_version(void **state)
+TEST(test_a_world_of_a_later_abi_is_refused_by_its_version)
 {
-    (void)state;
     assert_int_equal(check_world_of(5), STATUS_UNKNOWN_VERSION);
     assert_int_equal(check_world_of(0), STATUS_UNKNOWN_VERSION);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_worlds_of_every_released_abi_run_on_a_later_kernel),
-        cmocka_unit_test(test_a_world_of_a_later_abi_is_refused_by_its_version),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* `agent bundle`, `agent lose-disk` and `agent erase` of the built-in agent. */
 /* Set: slow. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 #include <stdio.h>
 
@@ -13,6 +8,7 @@
 #include "replicate/agent/bundle_format.h"
 #include "tests/unit/replicate/agent_rosters.h"
 #include "tests/unit/support/fake_agent.h"
+#include "tests/unit/support/test.h"
 
 #define NEW_KEY "the key after a recovery"
 #define assert_reply(reply, start) assert_memory_equal(reply, start, sizeof(start) - 1)
@@ -206,9 +202,8 @@ static void assert_refused(const char *words)
 
 /* --- Tests of bundles --- */
 
-static void test_bundle_taken_replaces_store_and_keys_without_exposing_them(void **state)
+TEST(test_bundle_taken_replaces_store_and_keys_without_exposing_them)
 {
-    (void)state;
     begin(false, DATA_BYTES);
     assert_reply(upload(), "ok");
     assert_reply(ask("agent start"), "error BUSY");
@@ -226,9 +221,8 @@ static void test_bundle_taken_replaces_store_and_keys_without_exposing_them(void
     assert_reply(ask("agent erase"), "error BUSY");
 }
 
-static void test_bundle_with_full_batches_is_taken(void **state)
+TEST(test_bundle_with_full_batches_is_taken)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     bundle.blocks = BUILTIN_BATCH_BLOCKS;
     pack();
@@ -237,9 +231,8 @@ static void test_bundle_with_full_batches_is_taken(void **state)
     assert_new();
 }
 
-static void test_bundle_dropped_changes_nothing(void **state)
+TEST(test_bundle_dropped_changes_nothing)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     assert_reply(upload(), "ok");
     assert_reply(ask("agent bundle drop"), "ok");
@@ -251,11 +244,10 @@ static void test_bundle_dropped_changes_nothing(void **state)
     assert_reply(ask("agent start"), "ok");
 }
 
-static void test_bundle_power_cut_at_any_write_leaves_old_or_new(void **state)
+TEST(test_bundle_power_cut_at_any_write_leaves_old_or_new)
 {
     bool is_finished = false;
     unsigned resumed = 0;
-    (void)state;
     for (long point = 0; !is_finished; point++) {
         begin(true, DATA_BYTES);
         fake.operations_left = point;
@@ -276,9 +268,8 @@ static void test_bundle_power_cut_at_any_write_leaves_old_or_new(void **state)
     assert_true(resumed > 0);
 }
 
-static void test_bundle_without_room_is_refused_unless_a_store_is_blank(void **state)
+TEST(test_bundle_without_room_is_refused_unless_a_store_is_blank)
 {
-    (void)state;
     begin(false, DATA_BYTES - BLOCK);
     assert_refused("error FULL");
     bundle.blocks = 0;
@@ -297,9 +288,8 @@ static void test_bundle_without_room_is_refused_unless_a_store_is_blank(void **s
     assert_new();
 }
 
-static void test_bundle_invalid_is_refused(void **state)
+TEST(test_bundle_invalid_is_refused)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     bundle.file[13] = '2';
     assert_refused("later release");
@@ -331,9 +321,8 @@ static void test_bundle_invalid_is_refused(void **state)
     assert_refused("error IO_ERROR");
 }
 
-static void test_bundle_lost_by_the_disk_is_refused_at_done(void **state)
+TEST(test_bundle_lost_by_the_disk_is_refused_at_done)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     fake.operations_left = 4; /* the batches, but not their flush */
     assert_reply(upload(), "no reply");
@@ -344,9 +333,8 @@ static void test_bundle_lost_by_the_disk_is_refused_at_done(void **state)
     assert_false(waits());
 }
 
-static void test_bundle_damaged_after_done_leaves_a_blank_store(void **state)
+TEST(test_bundle_damaged_after_done_leaves_a_blank_store)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     assert_reply(upload(), "ok");
     store[STORE_BYTES + MIB / 2 - 1] ^= 1;
@@ -358,9 +346,8 @@ static void test_bundle_damaged_after_done_leaves_a_blank_store(void **state)
     assert_new();
 }
 
-static void test_bundle_copy_that_failed_blocks_the_node_until_repeated(void **state)
+TEST(test_bundle_copy_that_failed_blocks_the_node_until_repeated)
 {
-    (void)state;
     begin(false, DATA_BYTES);
     assert_reply(upload(), "ok");
     fake.bad = (struct disk_extent){(FIRST_SLOT + 100) * BLOCK, BLOCK};
@@ -374,10 +361,9 @@ static void test_bundle_copy_that_failed_blocks_the_node_until_repeated(void **s
 
 /* --- Tests of erasing --- */
 
-static void test_lose_disk_power_cut_leaves_no_superblock_without_its_log(void **state)
+TEST(test_lose_disk_power_cut_leaves_no_superblock_without_its_log)
 {
     bool is_finished = false;
-    (void)state;
     for (long point = 0; !is_finished; point++) {
         begin(false, DATA_BYTES);
         fake.operations_left = point;
@@ -393,9 +379,8 @@ static void test_lose_disk_power_cut_leaves_no_superblock_without_its_log(void *
     assert_true(is_filled(store, MIB, 0));
 }
 
-static void test_lose_disk_keep_refuses_unless_blank(void **state)
+TEST(test_lose_disk_keep_refuses_unless_blank)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     assert_reply(ask("agent lose-disk keep"), "error REFUSED");
     assert_reply(ask("agent lose-disk kep"), "error INVALID");
@@ -405,11 +390,10 @@ static void test_lose_disk_keep_refuses_unless_blank(void **state)
 }
 
 /* A machine that no longer boots cannot be asked again, so its keys must be gone by then. */
-static void test_erase_power_cut_keeps_the_partition_table_while_there_are_keys(void **state)
+TEST(test_erase_power_cut_keeps_the_partition_table_while_there_are_keys)
 {
     const struct disk_layout *layout = &fake.platform.layout;
     bool is_finished = false;
-    (void)state;
     /* It begins like lose-disk. */
     for (long point = FIRST_SLOT * BLOCK / BUILTIN_DATA_BYTES_MAX; !is_finished; point++) {
         begin(true, DATA_BYTES);
@@ -434,9 +418,8 @@ static const char *upload_with_roster(const struct boot_config *config, uint64_t
     return upload();
 }
 
-static void test_agent_bundle_brings_its_roster_unless_that_is_older(void **state)
+TEST(test_agent_bundle_brings_its_roster_unless_that_is_older)
 {
-    (void)state;
     begin(true, DATA_BYTES);
     assert_non_null(strstr(upload_with_roster(&fake.module.config, 2), "roster is damaged"));
     assert_reply(upload_with_roster(&bundle.module.config, 2), "ok");
@@ -458,20 +441,5 @@ static void test_agent_bundle_brings_its_roster_unless_that_is_older(void **stat
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_agent_bundle_brings_its_roster_unless_that_is_older),
-        cmocka_unit_test(test_bundle_taken_replaces_store_and_keys_without_exposing_them),
-        cmocka_unit_test(test_bundle_with_full_batches_is_taken),
-        cmocka_unit_test(test_bundle_dropped_changes_nothing),
-        cmocka_unit_test(test_bundle_power_cut_at_any_write_leaves_old_or_new),
-        cmocka_unit_test(test_bundle_without_room_is_refused_unless_a_store_is_blank),
-        cmocka_unit_test(test_bundle_invalid_is_refused),
-        cmocka_unit_test(test_bundle_lost_by_the_disk_is_refused_at_done),
-        cmocka_unit_test(test_bundle_damaged_after_done_leaves_a_blank_store),
-        cmocka_unit_test(test_bundle_copy_that_failed_blocks_the_node_until_repeated),
-        cmocka_unit_test(test_lose_disk_power_cut_leaves_no_superblock_without_its_log),
-        cmocka_unit_test(test_lose_disk_keep_refuses_unless_blank),
-        cmocka_unit_test(test_erase_power_cut_keeps_the_partition_table_while_there_are_keys),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,9 @@
 /* Kernel upgrades by the built-in agent. tests/qemu/metal/ has those with GRUB. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/fake_agent.h"
+#include "tests/unit/support/test.h"
 
 enum { CHUNK = OWNER_DATA_BYTES_MAX, BLOCK = KERNEL_SLOT_BLOCK_BYTES, BYTES = 2 * CHUNK + 1001 };
 enum kernel { OLDEST, OLD, NEW, KERNELS };
@@ -128,9 +123,8 @@ static void assert_status(enum kernel kernel, const char *state, const char *nex
     assert_non_null(strstr(fake_agent_ask(&fake, "agent status"), line));
 }
 
-static void test_slots_confirmed_kernel_stays(void **state)
+TEST(test_slots_confirmed_kernel_stays, set_up, tear_down)
 {
-    (void)state;
     assert_true(upload());
     assert_status(OLD, "good", hashes[NEW], "-");
     boot(NEW, "test", "");
@@ -142,7 +136,7 @@ static void test_slots_confirmed_kernel_stays(void **state)
     assert_status(NEW, "good", "-", "-");
 }
 
-static void test_slots_power_cut_leaves_only_intact_kernels_bootable(void **state)
+TEST(test_slots_power_cut_leaves_only_intact_kernels_bootable, set_up, tear_down)
 {
     for (uint64_t seed = 0; seed < 12; seed++) {
         bool is_confirmed = false;
@@ -169,7 +163,7 @@ static void test_slots_power_cut_leaves_only_intact_kernels_bootable(void **stat
     }
 }
 
-static void test_slots_unflushed_confirmation_survives_the_next_upload(void **state)
+TEST(test_slots_unflushed_confirmation_survives_the_next_upload, set_up, tear_down)
 {
     for (uint64_t seed = 0; seed < 64; seed++) {
         start_trial();
@@ -186,9 +180,8 @@ static void test_slots_unflushed_confirmation_survives_the_next_upload(void **st
     }
 }
 
-static void test_slots_kernel_that_reads_back_wrong_is_not_tried(void **state)
+TEST(test_slots_kernel_that_reads_back_wrong_is_not_tried, set_up, tear_down)
 {
-    (void)state;
     static const size_t offsets[] = {0, KERNEL_SECTION_COUNT_OFFSET, CHUNK, BYTES - 1};
     for (size_t i = 0; i < sizeof offsets / sizeof offsets[0]; i++) {
         assert_true(upload() && send_file(NEW));
@@ -199,18 +192,16 @@ static void test_slots_kernel_that_reads_back_wrong_is_not_tried(void **state)
     }
 }
 
-static void test_slots_bad_sector_fails_the_upload(void **state)
+TEST(test_slots_bad_sector_fails_the_upload, set_up, tear_down)
 {
-    (void)state;
     fake.bad = (struct disk_extent){fake.platform.layout.kernels[0].offset + BLOCK + CHUNK, BLOCK};
     assert_false(send_file(NEW));
     assert_true(is(fake.reply, "error IO_ERROR"));
     assert_true(is(ask("done", NEW), "error CORRUPT"));
 }
 
-static void test_slots_bad_requests_write_nothing(void **state)
+TEST(test_slots_bad_requests_write_nothing, set_up, tear_down)
 {
-    (void)state;
     assert_true(upload());
     const unsigned writes = fake.writes;
     assert_true(is(send_chunk(CHUNK, files[OLD], CHUNK), "error INVALID"));
@@ -224,26 +215,23 @@ static void test_slots_bad_requests_write_nothing(void **state)
     assert_int_equal(fake.writes, writes);
 }
 
-static void test_slots_large_kernel_ends_before_the_good_slot(void **state)
+TEST(test_slots_large_kernel_ends_before_the_good_slot, set_up, tear_down)
 {
-    (void)state;
     for (size_t at = 0; is(send_chunk(at, files[NEW], CHUNK), "ok"); at += CHUNK) {
     }
     assert_true(is(fake.reply, "error NO_SPACE"));
     assert_true(holds(1, OLD, KERNEL_SLOT_GOOD));
 }
 
-static void test_slots_trial_refuses_uploads(void **state)
+TEST(test_slots_trial_refuses_uploads, set_up, tear_down)
 {
-    (void)state;
     start_trial();
     assert_true(is(send_chunk(0, files[OLDEST], CHUNK), "error BUSY"));
     assert_true(is(ask("confirm", NEW), "ok"));
 }
 
-static void test_slots_node_that_is_behind_is_not_confirmed(void **state)
+TEST(test_slots_node_that_is_behind_is_not_confirmed, set_up, tear_down)
 {
-    (void)state;
     start_trial();
     raft_line = "raft role candidate leader 0 voter 1 majority 0";
     assert_true(is(ask("confirm", NEW), "error BUSY"));
@@ -253,9 +241,8 @@ static void test_slots_node_that_is_behind_is_not_confirmed(void **state)
     assert_true(holds(0, NEW, KERNEL_SLOT_TEST));
 }
 
-static void test_slots_trial_ends_in_time_even_without_a_disk(void **state)
+TEST(test_slots_trial_ends_in_time_even_without_a_disk, set_up, tear_down)
 {
-    (void)state;
     fake.platform.layout = (struct disk_layout){0};
     boot(NEW, "test", "");
     fake_agent_run(&fake, BUILTIN_TRIAL_MS - 1000);
@@ -264,9 +251,8 @@ static void test_slots_trial_ends_in_time_even_without_a_disk(void **state)
     assert_true(fake.has_rebooted);
 }
 
-static void test_slots_extended_trial_ends_later(void **state)
+TEST(test_slots_extended_trial_ends_later, set_up, tear_down)
 {
-    (void)state;
     start_trial();
     fake_agent_run(&fake, BUILTIN_TRIAL_MS - 1000);
     assert_true(is(fake_agent_ask(&fake, "agent kernel extend"), "ok"));
@@ -276,9 +262,8 @@ static void test_slots_extended_trial_ends_later(void **state)
     assert_true(fake.has_rebooted);
 }
 
-static void test_slots_drop_ends_a_trial_and_then_forgets_it(void **state)
+TEST(test_slots_drop_ends_a_trial_and_then_forgets_it, set_up, tear_down)
 {
-    (void)state;
     start_trial();
     assert_true(is(fake_agent_ask(&fake, "agent kernel drop"), "ok"));
     fake_agent_run(&fake, BUILTIN_REBOOT_MS_MAX);
@@ -290,9 +275,8 @@ static void test_slots_drop_ends_a_trial_and_then_forgets_it(void **state)
     assert_true(holds(1, OLD, KERNEL_SLOT_GOOD) && has(slot(0), "\nstate=void\n"));
 }
 
-static void test_slots_node_from_an_iso_refuses(void **state)
+TEST(test_slots_node_from_an_iso_refuses, set_up, tear_down)
 {
-    (void)state;
     fake.platform.command_line = "";
     fake_agent_boot(&fake);
     assert_true(is(send_chunk(0, files[NEW], CHUNK), "error UNSUPPORTED"));
@@ -308,9 +292,8 @@ static void assert_watchdog(const char *device, bool flag, const char *expected)
     assert_non_null(strstr(fake_agent_ask(&fake, "agent status"), expected));
 }
 
-static void test_watchdog_is_verified_once_its_flag_has_changed(void **state)
+TEST(test_watchdog_is_verified_once_its_flag_has_changed, set_up, tear_down)
 {
-    (void)state;
     assert_watchdog(NULL, false, "state none device -\n");
     assert_watchdog("tco", true, "state unverified device tco\n");
     assert_watchdog("tco", true, "state unverified device tco\n");
@@ -320,26 +303,8 @@ static void test_watchdog_is_verified_once_its_flag_has_changed(void **state)
     assert_watchdog("wdat", false, "state unverified device wdat\n");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_slots_confirmed_kernel_stays),
-        TEST(test_slots_power_cut_leaves_only_intact_kernels_bootable),
-        TEST(test_slots_unflushed_confirmation_survives_the_next_upload),
-        TEST(test_slots_kernel_that_reads_back_wrong_is_not_tried),
-        TEST(test_slots_bad_sector_fails_the_upload),
-        TEST(test_slots_bad_requests_write_nothing),
-        TEST(test_slots_large_kernel_ends_before_the_good_slot),
-        TEST(test_slots_trial_refuses_uploads),
-        TEST(test_slots_node_that_is_behind_is_not_confirmed),
-        TEST(test_slots_trial_ends_in_time_even_without_a_disk),
-        TEST(test_slots_extended_trial_ends_later),
-        TEST(test_slots_drop_ends_a_trial_and_then_forgets_it),
-        TEST(test_slots_node_from_an_iso_refuses),
-        TEST(test_watchdog_is_verified_once_its_flag_has_changed),
-    };
     for (enum kernel kernel = 0; kernel < KERNELS; kernel++) {
         for (size_t at = 0; at < BYTES; at++) {
             files[kernel][at] = (uint8_t)(at % 251 + kernel);
@@ -349,5 +314,5 @@ int main(void)
         memcpy(stored[kernel], files[kernel], BYTES);
         memset(stored[kernel] + KERNEL_SECTION_COUNT_OFFSET, 0, 2);
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* The pace of a transfer, against a model in which too high a speed delays commits. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "replicate/catchup/catchup_pace.h"
+#include "tests/unit/support/test.h"
 
 #define SECOND 1000000000ull
 
@@ -39,23 +34,20 @@ static uint64_t run(struct model *model)
     return pages / 256 / 60;
 }
 
-static void test_unharmed_commits_leave_the_speed_to_the_hardware(void **state)
+TEST(test_unharmed_commits_leave_the_speed_to_the_hardware)
 {
-    (void)state;
     assert_in_range(run(&(struct model){0}), 970, HARDWARE_MIB_S);
     assert_in_range(run(&(struct model){.latency_ns = 1000000, .harmless_mib_s = HARDWARE_MIB_S}),
                     970, HARDWARE_MIB_S);
 }
 
-static void test_a_busy_world_keeps_two_thirds_of_the_processor(void **state)
+TEST(test_a_busy_world_keeps_two_thirds_of_the_processor)
 {
-    (void)state;
     assert_in_range(run(&(struct model){.load.is_runnable = true}), 320, HARDWARE_MIB_S / 3);
 }
 
-static void test_the_speed_settles_below_what_delays_commits(void **state)
+TEST(test_the_speed_settles_below_what_delays_commits)
 {
-    (void)state;
     for (uint64_t limit = 40; limit < HARDWARE_MIB_S; limit += limit / 2) {
         struct model model = {.latency_ns = 1000000, .harmless_mib_s = limit};
         assert_in_range(run(&model), limit / 2, limit + limit / 10);
@@ -63,9 +55,8 @@ static void test_the_speed_settles_below_what_delays_commits(void **state)
     }
 }
 
-static void test_the_baseline_follows_the_worlds_own_load(void **state)
+TEST(test_the_baseline_follows_the_worlds_own_load)
 {
-    (void)state;
     struct model model = {.harmless_mib_s = 250};
     const uint64_t latencies_ns[] = {1000000, 20000000, 1000000};
     for (size_t at = 0; at < sizeof latencies_ns / sizeof *latencies_ns; at++) {
@@ -77,11 +68,5 @@ static void test_the_baseline_follows_the_worlds_own_load(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_unharmed_commits_leave_the_speed_to_the_hardware),
-        cmocka_unit_test(test_a_busy_world_keeps_two_thirds_of_the_processor),
-        cmocka_unit_test(test_the_speed_settles_below_what_delays_commits),
-        cmocka_unit_test(test_the_baseline_follows_the_worlds_own_load),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

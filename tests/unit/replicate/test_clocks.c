@@ -1,14 +1,9 @@
 /* What nodes know of each other's clocks, and how the world's two clocks go on. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "replicate/world/clocks.h"
 #include "replicate/world/world_clock.h"
+#include "tests/unit/support/test.h"
 
 #define MS 1000000ull
 #define SECOND 1000000000ull
@@ -44,9 +39,8 @@ static int64_t lead_error(unsigned of, unsigned over, uint64_t at)
     return llabs(lead - (int64_t)(counter[of] - counter[over]));
 }
 
-static void test_quick_notes_count_and_slow_ones_do_not(void **state)
+TEST(test_quick_notes_count_and_slow_ones_do_not, set_up)
 {
-    (void)state;
     (void)note(1, 2, 0, 1 * MS);
     (void)note(2, 1, 10 * MS, 1 * MS);
     (void)note(1, 2, 20 * MS, 300 * MS);
@@ -57,9 +51,8 @@ static void test_quick_notes_count_and_slow_ones_do_not(void **state)
     assert_true(age.most <= (int64_t)(202 * MS));
 }
 
-static void test_a_counter_that_jumped_is_known_again_after_two_notes(void **state)
+TEST(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up)
 {
-    (void)state;
     (void)note(1, 2, 0, 1 * MS);
     (void)note(2, 1, 10 * MS, 1 * MS);
     struct clock_note jumped = {.sent_ns = counter[2] + 300 * SECOND,
@@ -71,18 +64,16 @@ static void test_a_counter_that_jumped_is_known_again_after_two_notes(void **sta
     assert_int_equal(lead / (int64_t)SECOND, (counter[2] - counter[1]) / SECOND + 299);
 }
 
-static void test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow(void **state)
+TEST(test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow, set_up)
 {
-    (void)state;
     (void)note(1, 2, 0, 1 * MS);
     const struct clock_note early = {.sent_ns = counter[2] + 500 * MS,
                                      .lead_least = clocks[2].peers[1].lead.least};
     assert_int_equal(clocks_reported(&clocks[1], 2, &early, counter[1] + 485 * MS).most, 0);
 }
 
-static void test_notes_out_of_range_are_refused(void **state)
+TEST(test_notes_out_of_range_are_refused, set_up)
 {
-    (void)state;
     assert_false(clock_note_valid(&(struct clock_note){.sent_ns = UINT64_MAX}));
     assert_false(clock_note_valid(&(struct clock_note){.lead_least = INT64_MAX}));
     assert_false(clock_note_valid(&(struct clock_note){.hosts = 2}));
@@ -96,9 +87,8 @@ static uint64_t real_of(unsigned voices, uint64_t shown_ns)
     return clocks_real(&clocks[1], voices, shown_ns, SECOND, &real_ns) ? real_ns : 0;
 }
 
-static void test_one_hardware_clock_that_is_wrong_moves_nothing(void **state)
+TEST(test_one_hardware_clock_that_is_wrong_moves_nothing, set_up)
 {
-    (void)state;
     clocks_own(&clocks[1], 1, REAL + 9000 * SECOND, CLOCK_SOURCE_HARDWARE, SECOND);
     assert_int_equal(real_of(2, REAL), 0);
     clocks_own(&clocks[1], 2, REAL + 1 * SECOND, CLOCK_SOURCE_HARDWARE, SECOND);
@@ -109,9 +99,8 @@ static void test_one_hardware_clock_that_is_wrong_moves_nothing(void **state)
     assert_int_equal(real_of(2, REAL + 5 * SECOND), REAL + 2 * SECOND);
 }
 
-static void test_servers_count_more_once_most_nodes_have_one(void **state)
+TEST(test_servers_count_more_once_most_nodes_have_one, set_up)
 {
-    (void)state;
     clocks_own(&clocks[1], 1, REAL + 1 * SECOND, CLOCK_SOURCE_HARDWARE, SECOND);
     clocks_own(&clocks[1], 2, REAL + 9 * SECOND, CLOCK_SOURCE_SERVER, SECOND);
     clocks_own(&clocks[1], 3, REAL + 2 * SECOND, CLOCK_SOURCE_HARDWARE, SECOND);
@@ -120,9 +109,8 @@ static void test_servers_count_more_once_most_nodes_have_one(void **state)
     assert_int_equal(real_of(2, REAL), REAL + 8 * SECOND);
 }
 
-static void test_the_wall_clock_is_led_and_never_steps_back(void **state)
+TEST(test_the_wall_clock_is_led_and_never_steps_back, set_up)
 {
-    (void)state;
     struct world_clock clock;
     uint64_t last_ns = REAL, now_ns = 0;
     world_clock_set(&clock, 0, 1, REAL, 0);
@@ -136,9 +124,8 @@ static void test_the_wall_clock_is_led_and_never_steps_back(void **state)
     assert_int_equal(world_clock_at(&clock, now_ns), 1 + now_ns);
 }
 
-static void test_a_wall_clock_that_is_much_too_late_is_set(void **state)
+TEST(test_a_wall_clock_that_is_much_too_late_is_set, set_up)
 {
-    (void)state;
     struct world_clock clock;
     world_clock_set(&clock, 0, 1, REAL, 0);
     assert_int_equal(world_clock_steer(&clock, REAL + 3600 * SECOND, 0), 3600 * SECOND);
@@ -148,9 +135,8 @@ static void test_a_wall_clock_that_is_much_too_late_is_set(void **state)
     assert_int_equal(world_clock_wall_at(&clock, 0), REAL);
 }
 
-static void test_a_resumed_world_begins_with_what_its_record_says_at_least(void **state)
+TEST(test_a_resumed_world_begins_with_what_its_record_says_at_least, set_up)
 {
-    (void)state;
     struct world_clock clock = {0};
     world_clock_resume(&clock, 7 * SECOND, REAL, 100 * SECOND, 101 * SECOND);
     assert_int_equal(world_clock_at(&clock, 101 * SECOND), 8 * SECOND);
@@ -160,9 +146,8 @@ static void test_a_resumed_world_begins_with_what_its_record_says_at_least(void 
     assert_int_equal(world_clock_wall_at(&clock, 101 * SECOND), REAL + 9 * SECOND);
 }
 
-static void test_a_node_that_missed_a_step_does_not_count_the_outage_twice(void **state)
+TEST(test_a_node_that_missed_a_step_does_not_count_the_outage_twice)
 {
-    (void)state;
     const uint64_t stepped = REAL + 3600 * SECOND;
     struct world_clock clock;
     world_clock_set(&clock, 100 * SECOND, 6 * SECOND, REAL, 0);
@@ -180,18 +165,16 @@ static struct world_clock clock_that_ran_on(void)
     return clock;
 }
 
-static void test_a_node_that_ran_through_an_outage_resumes_at_the_right_time(void **state)
+TEST(test_a_node_that_ran_through_an_outage_resumes_at_the_right_time)
 {
-    (void)state;
     struct world_clock clock = clock_that_ran_on();
     assert_false(world_clock_resume(&clock, 7 * SECOND, REAL, 100 * SECOND, 100 * SECOND));
     assert_int_equal(world_clock_at(&clock, 100 * SECOND), 9 * SECOND);
     assert_int_equal(world_clock_wall_at(&clock, 100 * SECOND), REAL + 2 * SECOND);
 }
 
-static void test_a_node_that_ran_through_an_outage_follows_at_the_right_time(void **state)
+TEST(test_a_node_that_ran_through_an_outage_follows_at_the_right_time)
 {
-    (void)state;
     const struct clock_span age = {0, CLOCK_MOST_UNKNOWN, 100 * SECOND};
     for (unsigned from_host = 0; from_host <= 1; from_host++) {
         struct world_clock clock = clock_that_ran_on();
@@ -201,9 +184,8 @@ static void test_a_node_that_ran_through_an_outage_follows_at_the_right_time(voi
     }
 }
 
-static void test_peers_without_a_leader_do_not_drive_each_other_ahead(void **state)
+TEST(test_peers_without_a_leader_do_not_drive_each_other_ahead)
 {
-    (void)state;
     struct world_clock one, other;
     const struct clock_span overstated = {(int64_t)(30 * MS), (int64_t)(32 * MS), 100 * SECOND};
     world_clock_set(&one, 100 * SECOND, 7 * SECOND, REAL, 0);
@@ -213,9 +195,8 @@ static void test_peers_without_a_leader_do_not_drive_each_other_ahead(void **sta
     assert_int_equal(world_clock_at(&other, 100 * SECOND), 7 * SECOND);
 }
 
-static void test_a_first_note_of_uncertain_age_puts_no_clock_ahead(void **state)
+TEST(test_a_first_note_of_uncertain_age_puts_no_clock_ahead)
 {
-    (void)state;
     struct world_clock clock = {0};
     const struct clock_span age = {0, (int64_t)(168 * MS), 100 * SECOND};
     world_clock_follow(&clock, 7 * SECOND, REAL, &age, true);
@@ -224,23 +205,5 @@ static void test_a_first_note_of_uncertain_age_puts_no_clock_ahead(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_notes_have_a_bounded_age_on_a_counter_that_is_far_too_slow,
-                               set_up),
-        cmocka_unit_test(test_a_node_that_missed_a_step_does_not_count_the_outage_twice),
-        cmocka_unit_test(test_a_node_that_ran_through_an_outage_resumes_at_the_right_time),
-        cmocka_unit_test(test_a_node_that_ran_through_an_outage_follows_at_the_right_time),
-        cmocka_unit_test(test_peers_without_a_leader_do_not_drive_each_other_ahead),
-        cmocka_unit_test(test_a_first_note_of_uncertain_age_puts_no_clock_ahead),
-        cmocka_unit_test_setup(test_quick_notes_count_and_slow_ones_do_not, set_up),
-        cmocka_unit_test_setup(test_a_counter_that_jumped_is_known_again_after_two_notes, set_up),
-        cmocka_unit_test_setup(test_notes_out_of_range_are_refused, set_up),
-        cmocka_unit_test_setup(test_one_hardware_clock_that_is_wrong_moves_nothing, set_up),
-        cmocka_unit_test_setup(test_servers_count_more_once_most_nodes_have_one, set_up),
-        cmocka_unit_test_setup(test_the_wall_clock_is_led_and_never_steps_back, set_up),
-        cmocka_unit_test_setup(test_a_wall_clock_that_is_much_too_late_is_set, set_up),
-        cmocka_unit_test_setup(test_a_resumed_world_begins_with_what_its_record_says_at_least,
-                               set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

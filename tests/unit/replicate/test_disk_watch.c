@@ -1,14 +1,9 @@
 /* replicate/node/disk/watch.h, with a disk that answers when the test says so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "include/disk_format.h"
 #include "replicate/node/disk/watch.h"
 #include "tests/unit/support/fake_machine.h"
+#include "tests/unit/support/test.h"
 
 #define MS 1000000ull
 
@@ -52,9 +47,8 @@ static void answer_in(uint64_t ms)
     fake_disk_drain(&fake);
 }
 
-static void test_disk_watch_tells_the_median_of_what_the_disk_takes(void **state)
+TEST(test_disk_watch_tells_the_median_of_what_the_disk_takes, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(disk_watch_median_ns(&watch), 0);
     answer_in(2);
     answer_in(300);
@@ -62,18 +56,16 @@ static void test_disk_watch_tells_the_median_of_what_the_disk_takes(void **state
     assert_in_range(disk_watch_median_ns(&watch), 3 * MS, 4 * MS);
 }
 
-static void test_disk_watch_one_slow_answer_makes_no_slow_disk(void **state)
+TEST(test_disk_watch_one_slow_answer_makes_no_slow_disk, set_up, tear_down)
 {
-    (void)state;
     for (unsigned i = 0; i < 6; i++) {
         answer_in(i == 3 ? 900 : 1);
         assert_int_equal(disk_watch_health(&watch, MS / 10), DISK_HEALTH_OK);
     }
 }
 
-static void test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_others(void **state)
+TEST(test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_others, set_up, tear_down)
 {
-    (void)state;
     for (unsigned i = 0; i < DISK_WATCH_SAMPLES; i++) {
         assert_int_equal(disk_watch_health(&watch, MS / 3), DISK_HEALTH_OK); /* it may be a stall */
         answer_in(50);
@@ -94,9 +86,8 @@ static void answer_all_in(uint64_t ms)
     }
 }
 
-static void test_disk_watch_lags_only_for_long_and_behind_a_fast_disk(void **state)
+TEST(test_disk_watch_lags_only_for_long_and_behind_a_fast_disk, set_up, tear_down)
 {
-    (void)state;
     for (unsigned i = 0; i < DISK_WATCH_SAMPLES; i++) {
         assert_false(disk_watch_lags(&watch, 5 * MS, false));
         answer_in(200);
@@ -111,9 +102,8 @@ static void test_disk_watch_lags_only_for_long_and_behind_a_fast_disk(void **sta
     assert_false(disk_watch_lags(&watch, MS, true));
 }
 
-static void test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet(void **state)
+TEST(test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet, set_up, tear_down)
 {
-    (void)state;
     answer_in(1);
     pass(DISK_WATCH_MS + DISK_SILENT_MS / 2);
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK);
@@ -125,9 +115,8 @@ static void test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet(void **sta
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK);
 }
 
-static void test_disk_watch_a_node_that_was_held_up_blames_no_disk(void **state)
+TEST(test_disk_watch_a_node_that_was_held_up_blames_no_disk, set_up, tear_down)
 {
-    (void)state;
     answer_in(1);
     pass(DISK_WATCH_MS + 10);
     assert_int_equal(fake.disk.queued, 1);
@@ -136,9 +125,8 @@ static void test_disk_watch_a_node_that_was_held_up_blames_no_disk(void **state)
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK);
 }
 
-static void test_disk_watch_error_is_told_until_a_write_succeeds(void **state)
+TEST(test_disk_watch_error_is_told_until_a_write_succeeds, set_up, tear_down)
 {
-    (void)state;
     fake.disk.write_errors = true;
     answer_in(1);
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_REFUSING);
@@ -149,15 +137,5 @@ static void test_disk_watch_error_is_told_until_a_write_succeeds(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_disk_watch_tells_the_median_of_what_the_disk_takes),
-        TEST(test_disk_watch_one_slow_answer_makes_no_slow_disk),
-        TEST(test_disk_watch_slow_is_what_takes_a_hundred_times_longer_than_others),
-        TEST(test_disk_watch_lags_only_for_long_and_behind_a_fast_disk),
-        TEST(test_disk_watch_finds_a_disk_that_dies_while_all_is_quiet),
-        TEST(test_disk_watch_a_node_that_was_held_up_blames_no_disk),
-        TEST(test_disk_watch_error_is_told_until_a_write_succeeds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,13 +1,8 @@
 /* A follower's dry runs leave no trace, and are rare (replicate/world/dry_run.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "replicate/limits.h"
 #include "replicate/world/dry_run.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 static struct sides *sides;
@@ -39,9 +34,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static void test_dry_run_that_fills_an_epoch_is_undone(void **state)
+TEST(test_dry_run_that_fills_an_epoch_is_undone, set_up, sides_tear_down)
 {
-    (void)state;
     const struct abi_info before = side_info(follower);
     struct world_time time_before, time_after;
     world_time(follower->world, follower->fake.now_ns, &time_before);
@@ -65,9 +59,8 @@ static void test_dry_run_that_fills_an_epoch_is_undone(void **state)
     assert_int_equal(side_facts(follower).digest, side_facts(leader).digest);
 }
 
-static void test_dry_run_ends_at_a_call_with_an_effect(void **state)
+TEST(test_dry_run_ends_at_a_call_with_an_effect, set_up, sides_tear_down)
 {
-    (void)state;
     const uint64_t arguments[4] = {1};
     uint64_t result;
     assert_true(dry_run_begin(follower->world));
@@ -77,9 +70,8 @@ static void test_dry_run_ends_at_a_call_with_an_effect(void **state)
     dry_run_end(follower->world);
 }
 
-static void test_dry_run_that_faults_neither_stops_the_world_nor_logs(void **state)
+TEST(test_dry_run_that_faults_neither_stops_the_world_nor_logs, set_up, sides_tear_down)
 {
-    (void)state;
     const unsigned lines = follower->fake.log_lines;
     assert_true(dry_run_begin(follower->world));
     world_faulted(follower->world, "in a dry run");
@@ -101,9 +93,8 @@ static uint64_t runs_after(unsigned ms)
     return side_facts(follower).dry_runs;
 }
 
-static void test_dry_run_series_needs_a_pause_and_a_new_epoch(void **state)
+TEST(test_dry_run_series_needs_a_pause_and_a_new_epoch, set_up, sides_tear_down)
 {
-    (void)state;
     enum { PAUSE_MS = DRY_RUN_SERIES_MAX * DRY_RUN_MS * DRY_RUN_PACE };
     assert_int_equal(runs_after(PAUSE_MS / 4), DRY_RUN_SERIES_MAX);
     commit_byte(2);
@@ -111,15 +102,7 @@ static void test_dry_run_series_needs_a_pause_and_a_new_epoch(void **state)
     assert_int_equal(runs_after(5 * PAUSE_MS), 2 * DRY_RUN_SERIES_MAX);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, sides_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_dry_run_that_fills_an_epoch_is_undone),
-        TEST(test_dry_run_ends_at_a_call_with_an_effect),
-        TEST(test_dry_run_that_faults_neither_stops_the_world_nor_logs),
-        TEST(test_dry_run_series_needs_a_pause_and_a_new_epoch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* replicate/world/epoch_size.h: when an epoch grows, and how a large one is captured and applied. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi_backlog.h"
 #include "replicate/world/world_internal.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 enum { PAGES = 4000, PAGE = REPLICATE_PAGE_BYTES };
@@ -79,16 +76,14 @@ static void close_epoch(void)
     side_settle(leader);
 }
 
-static void test_sparse_writes_fill_the_largest_epoch_that_all_nodes_take(void **state)
+TEST(test_sparse_writes_fill_the_largest_epoch_that_all_nodes_take, set_up, sides_tear_down)
 {
-    (void)state;
     assert_in_range(write_pages(EPOCH_PAGES_LARGE, 8, 1), EPOCH_PAGES_LARGE - DIRTY_PAGES_MAX,
                     EPOCH_PAGES_LARGE - EPOCH_STEP_PAGES);
 }
 
-static void test_dense_writes_end_an_epoch_by_its_bytes(void **state)
+TEST(test_dense_writes_end_an_epoch_by_its_bytes, set_up, sides_tear_down)
 {
-    (void)state;
     assert_in_range(write_pages(PAGES, PAGE, 1), 1, EPOCH_BYTES_ALONE / PAGE + EPOCH_STEP_PAGES);
 }
 
@@ -100,9 +95,8 @@ static void assert_stays_small(void)
     sides_pass(sides, 1000);
 }
 
-static void test_the_world_a_node_or_the_log_keeps_epochs_small(void **state)
+TEST(test_the_world_a_node_or_the_log_keeps_epochs_small, set_up, sides_tear_down)
 {
-    (void)state;
     want_small_until(0);
     assert_stays_small();
     want_small_until(UINT64_MAX);
@@ -115,9 +109,8 @@ static void test_the_world_a_node_or_the_log_keeps_epochs_small(void **state)
     assert_stays_small();
 }
 
-static void test_pages_filled_without_a_fault_end_the_epoch_and_apply_in_steps(void **state)
+TEST(test_pages_filled_without_a_fault_end_the_epoch_and_apply_in_steps, set_up, sides_tear_down)
 {
-    (void)state;
     assert_int_equal(write_pages(PAGES, 8, 1), PAGES);
     assert_int_equal(write_pages(PAGES, PAGE, 2), PAGES);
     sides_pass(sides, EPOCH_SAMPLE_MS);
@@ -138,9 +131,8 @@ static void test_pages_filled_without_a_fault_end_the_epoch_and_apply_in_steps(v
     assert_false(image_is_torn(image));
 }
 
-static void test_large_capture_waits_for_a_checkpoint_and_can_be_undone(void **state)
+TEST(test_large_capture_waits_for_a_checkpoint_and_can_be_undone, set_up, sides_tear_down)
 {
-    (void)state;
     assert_int_equal(write_pages(PAGES, 8, 1), PAGES);
     checkpoint_keeps_up = false;
     close_epoch();
@@ -154,9 +146,8 @@ static void test_large_capture_waits_for_a_checkpoint_and_can_be_undone(void **s
     assert_int_equal(image_digest(world_image(leader->world)), digest);
 }
 
-static void test_world_without_a_shadow_runs_again_after_a_commit(void **state)
+TEST(test_world_without_a_shadow_runs_again_after_a_commit, set_up, sides_tear_down)
 {
-    (void)state;
     path_ms = 100;
     for (uint8_t value = 1; write_pages(500, 8, value) == 500; value++) {
         sides_pass(sides, 1000);
@@ -169,9 +160,8 @@ static void test_world_without_a_shadow_runs_again_after_a_commit(void **state)
     assert_true(world_runnable(leader->world));
 }
 
-static void test_epochs_in_flight_follow_the_round_trip(void **state)
+TEST(test_epochs_in_flight_follow_the_round_trip, set_up, sides_tear_down)
 {
-    (void)state;
     static const uint32_t cases[][2] = {{1, 4}, {15, 6}, {30, 8}, {500, 8}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         path_ms = cases[i][0];
@@ -182,18 +172,7 @@ static void test_epochs_in_flight_follow_the_round_trip(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, sides_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_sparse_writes_fill_the_largest_epoch_that_all_nodes_take),
-        TEST(test_dense_writes_end_an_epoch_by_its_bytes),
-        TEST(test_the_world_a_node_or_the_log_keeps_epochs_small),
-        TEST(test_pages_filled_without_a_fault_end_the_epoch_and_apply_in_steps),
-        TEST(test_large_capture_waits_for_a_checkpoint_and_can_be_undone),
-        TEST(test_world_without_a_shadow_runs_again_after_a_commit),
-        TEST(test_epochs_in_flight_follow_the_round_trip),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* Locked pages in the image's cache (replicate/world/image_locks.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/world/image_locks.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/fake_source.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, PAGES = 5000, FRAMES = POOL_FRAMES_ENOUGH, BOUND = FRAMES / 2 };
 /* The table has one leaf, for the pages from DATA on. Those from ZEROS to OTHERS are zeros. */
@@ -109,9 +104,8 @@ static void scan(void)
     (void)touch(OTHERS, PAGES - OTHERS);
 }
 
-static void test_listed_pages_are_read_and_outlast_a_scan_until_they_are_unlocked(void **state)
+TEST(test_listed_pages_are_read_and_outlast_a_scan_until_they_are_unlocked, set_up, tear_down)
 {
-    (void)state;
     list(OTHERS - 100, 100, 1);
     settle();
     scan();
@@ -122,18 +116,16 @@ static void test_listed_pages_are_read_and_outlast_a_scan_until_they_are_unlocke
     assert_int_equal(touch(OTHERS - 100, 100), 100);
 }
 
-static void test_eviction_spares_pages_that_no_pass_has_met(void **state)
+TEST(test_eviction_spares_pages_that_no_pass_has_met, set_up, tear_down)
 {
-    (void)state;
     (void)touch(DATA, 300);
     list(DATA, 300, 1);
     scan();
     assert_int_equal(touch(DATA, 300), 0);
 }
 
-static void test_restart_reads_them_again_from_a_slow_source(void **state)
+TEST(test_restart_reads_them_again_from_a_slow_source, set_up, tear_down)
 {
-    (void)state;
     list(DATA, 100, 1);
     settle();
     fake_source_save(&source, image);
@@ -143,9 +135,8 @@ static void test_restart_reads_them_again_from_a_slow_source(void **state)
     assert_int_equal(touch(DATA, 100), 0);
 }
 
-static void test_excess_is_counted_and_waits_for_earlier_locks(void **state)
+TEST(test_excess_is_counted_and_waits_for_earlier_locks, set_up, tear_down)
 {
-    (void)state;
     list(DATA + 500, 500, 1);
     settle();
     list(DATA, 500, 1);
@@ -159,9 +150,8 @@ static void test_excess_is_counted_and_waits_for_earlier_locks(void **state)
     assert_int_equal(touch(DATA, 500), 0);
 }
 
-static void test_writers_are_throttled_before_locks_yield_to_an_epoch(void **state)
+TEST(test_writers_are_throttled_before_locks_yield_to_an_epoch, set_up, tear_down)
 {
-    (void)state;
     const uint32_t room = image_room_max(image);
     uint32_t page = OTHERS;
     list(DATA, BOUND - TABLE, 1);
@@ -183,18 +173,16 @@ static void test_writers_are_throttled_before_locks_yield_to_an_epoch(void **sta
     assert_int_equal(touch(DATA, BOUND - TABLE), 0);
 }
 
-static void test_unreadable_pages_end_the_pass(void **state)
+TEST(test_unreadable_pages_end_the_pass, set_up, tear_down)
 {
-    (void)state;
     list(DATA, 100, 1);
     source.failure = STATUS_CORRUPT;
     settle();
     assert_int_equal(image_locks_facts(image).locked, TABLE);
 }
 
-static void test_table_with_cycles_and_wild_links_stays_within_the_bound(void **state)
+TEST(test_table_with_cycles_and_wild_links_stays_within_the_bound, set_up, tear_down)
 {
-    (void)state;
     for (uint32_t i = 0; i < ABI_LOCKS_LEAF_PAGES; i++) {
         leaf[i] = i % 3 == 2 ? UINT32_MAX : ROOT;
     }
@@ -208,18 +196,7 @@ static void test_table_with_cycles_and_wild_links_stays_within_the_bound(void **
     assert_int_equal(image_locks_facts(image).locked, 0);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_listed_pages_are_read_and_outlast_a_scan_until_they_are_unlocked),
-        TEST(test_eviction_spares_pages_that_no_pass_has_met),
-        TEST(test_restart_reads_them_again_from_a_slow_source),
-        TEST(test_excess_is_counted_and_waits_for_earlier_locks),
-        TEST(test_writers_are_throttled_before_locks_yield_to_an_epoch),
-        TEST(test_unreadable_pages_end_the_pass),
-        TEST(test_table_with_cycles_and_wild_links_stays_within_the_bound),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

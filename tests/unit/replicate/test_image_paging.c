@@ -1,16 +1,11 @@
 /* The image as a cache of a slow source (replicate/world/image.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/world/delta.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/fake_source.h"
+#include "tests/unit/support/test.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, PAGES = 400, FRAMES = 80, EPOCHS = 3, BYTES = 2, HOT = 8 };
 
@@ -134,9 +129,8 @@ static void scan(void)
     }
 }
 
-static void test_page_without_frame_is_not_taken_for_zeros(void **state)
+TEST(test_page_without_frame_is_not_taken_for_zeros, set_up, tear_down)
 {
-    (void)state;
     uint8_t byte;
     assert_false(image_knows(leader.image, 1));
     assert_int_equal(image_read(leader.image, PAGE, &byte, 1), STATUS_BUSY);
@@ -145,9 +139,8 @@ static void test_page_without_frame_is_not_taken_for_zeros(void **state)
     assert_null(leader.fake.frames[1]);
 }
 
-static void test_value_that_comes_back_during_a_checkpoint_stays_unsaved(void **state)
+TEST(test_value_that_comes_back_during_a_checkpoint_stays_unsaved, set_up, tear_down)
 {
-    (void)state;
     change(0, 2);
     fake_source_begin_checkpoint(&leader.source, leader.image);
     change(0, 1);
@@ -156,9 +149,8 @@ static void test_value_that_comes_back_during_a_checkpoint_stays_unsaved(void **
     assert_int_equal(look(&leader, 0)[0], 1);
 }
 
-static void test_discard_reads_no_content_on_any_node(void **state)
+TEST(test_discard_reads_no_content_on_any_node, set_up, tear_down)
 {
-    (void)state;
     const uint64_t digest = image_digest(leader.image);
     assert_int_equal(image_make_zero(leader.image, 0), STATUS_OK);
     assert_int_equal(image_make_zero(leader.image, 1), STATUS_OK);
@@ -172,9 +164,8 @@ static void test_discard_reads_no_content_on_any_node(void **state)
     assert_int_equal(look(&leader, 1)[0], 1);
 }
 
-static void test_pages_used_again_outlast_a_scan_and_are_warm(void **state)
+TEST(test_pages_used_again_outlast_a_scan_and_are_warm, set_up, tear_down)
 {
-    (void)state;
     uint32_t warm[FRAMES];
     for (unsigned round = 0; round < 2; round++) {
         for (uint32_t page = 0; page < HOT; page++) {
@@ -190,9 +181,8 @@ static void test_pages_used_again_outlast_a_scan_and_are_warm(void **state)
     }
 }
 
-static void test_pool_full_of_changes_still_reads_and_wants_a_checkpoint(void **state)
+TEST(test_pool_full_of_changes_still_reads_and_wants_a_checkpoint, set_up, tear_down)
 {
-    (void)state;
     uint32_t page = 0;
     while (image_room(leader.image) > 0) {
         change(page++, 2);
@@ -205,9 +195,8 @@ static void test_pool_full_of_changes_still_reads_and_wants_a_checkpoint(void **
     change(page, 2);
 }
 
-static void test_flipped_bit_costs_a_saved_page_only_its_frame(void **state)
+TEST(test_flipped_bit_costs_a_saved_page_only_its_frame, set_up, tear_down)
 {
-    (void)state;
     (void)look(&leader, 0);
     leader.fake.frames[0][0] ^= 4;
     assert_int_equal(image_scrub_step(leader.image, &(uint32_t){0}), STATUS_OK);
@@ -220,9 +209,8 @@ static void test_flipped_bit_costs_a_saved_page_only_its_frame(void **state)
     leader.fake.frames[0][0] ^= 4;
 }
 
-static void test_clear_reaches_pages_that_were_never_read(void **state)
+TEST(test_clear_reaches_pages_that_were_never_read, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(image_hold(leader.image, 0, 0), STATUS_OK);
     image_clear(leader.image);
     assert_int_equal(look(&leader, 0)[0] + look(&leader, 1)[0], 0);
@@ -313,9 +301,8 @@ static void random_window(void)
     assert_int_equal(image_checks(leader.image), image_checks(follower.image));
 }
 
-static void test_random_epochs_with_slow_reads_apply_and_undo_exactly(void **state)
+TEST(test_random_epochs_with_slow_reads_apply_and_undo_exactly, set_up, tear_down)
 {
-    (void)state;
     random_state = test_seed(__func__, 20261229);
     leader.source.is_slow = follower.source.is_slow = true;
     for (uint32_t page = 0; page < PAGES; page++) {
@@ -328,19 +315,7 @@ static void test_random_epochs_with_slow_reads_apply_and_undo_exactly(void **sta
     assert_in_range(follower.source.reads, 5 * PAGES, UINT32_MAX);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_page_without_frame_is_not_taken_for_zeros),
-        TEST(test_value_that_comes_back_during_a_checkpoint_stays_unsaved),
-        TEST(test_discard_reads_no_content_on_any_node),
-        TEST(test_pages_used_again_outlast_a_scan_and_are_warm),
-        TEST(test_pool_full_of_changes_still_reads_and_wants_a_checkpoint),
-        TEST(test_flipped_bit_costs_a_saved_page_only_its_frame),
-        TEST(test_clear_reaches_pages_that_were_never_read),
-        TEST(test_random_epochs_with_slow_reads_apply_and_undo_exactly),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* The installer's code and requests (replicate/installer/). */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "replicate/installer/code.h"
 #include "tests/unit/support/fake_installer.h"
+#include "tests/unit/support/test.h"
 
 static const uint8_t data[OWNER_DATA_BYTES_MAX] = "some data";
 
@@ -43,10 +40,9 @@ static int open_blank(void **state)
     return strcmp(ask("installer open 0"), "ok\n");
 }
 
-static void test_code_tolerates_case_separators_and_look_alikes(void **state)
+TEST(test_code_tolerates_case_separators_and_look_alikes, open_blank)
 {
     struct installer_code code;
-    (void)state;
     assert_true(installer_code_parse(" oO0i-Il1 abcd--efghz", &code));
     assert_string_equal(code.text, "0001-111A-BCDE-FGHZ");
     assert_false(installer_code_parse("", &code));
@@ -55,13 +51,12 @@ static void test_code_tolerates_case_separators_and_look_alikes(void **state)
     assert_false(installer_code_parse("0001-111A-BCDE-FGH\xff", &code));
 }
 
-static void test_code_gives_matching_keys_that_depend_on_each_of_80_bits(void **state)
+TEST(test_code_gives_matching_keys_that_depend_on_each_of_80_bits, open_blank)
 {
     struct identity client, server;
     struct installer_code code = installer_code_generate((uint8_t[INSTALLER_CODE_DIGITS]){0});
     struct owner_link_config of_client = installer_code_link(&code, OWNER_SIDE, &client);
     const struct owner_link_config of_server = installer_code_link(&code, NODE_SIDE, &server);
-    (void)state;
     assert_memory_equal(of_client.peer_public_key, server.public_key, 32);
     assert_memory_equal(of_server.peer_public_key, client.public_key, 32);
     assert_memory_not_equal(client.public_key, server.public_key, 32);
@@ -75,10 +70,9 @@ static void test_code_gives_matching_keys_that_depend_on_each_of_80_bits(void **
     }
 }
 
-static void test_used_disk_is_accessed_only_when_named_for_erasure(void **state)
+TEST(test_used_disk_is_accessed_only_when_named_for_erasure, open_blank)
 {
     char line[32];
-    (void)state;
     for (unsigned disk = DISK_HOLDS_NODE; disk <= DISK_HOLDS_UNKNOWN; disk++) {
         snprintf(line, sizeof line, "installer open %u", disk);
         assert_begins(ask(line), "error NOT_EMPTY");
@@ -92,34 +86,31 @@ static void test_used_disk_is_accessed_only_when_named_for_erasure(void **state)
     }
 }
 
-static void test_disk_that_got_data_after_the_listing_is_refused(void **state)
+TEST(test_disk_that_got_data_after_the_listing_is_refused, open_blank)
 {
-    (void)state;
     assert_non_null(strstr(ask("installer disks"), "holds unfinished"));
     assert_begins(ask("installer open 1"), "ok");
     fake_installer.disks[1].holds = DISK_HOLDS_OTHER;
     assert_begins(ask("installer open 1"), "error NOT_EMPTY");
 }
 
-static void test_missing_or_ambiguous_serial_opens_nothing(void **state)
+TEST(test_missing_or_ambiguous_serial_opens_nothing, open_blank)
 {
-    (void)state;
     strcpy(fake_installer.disks[3].serial, "2");
     assert_begins(ask("installer erase 2"), "error NOT_FOUND");
     assert_begins(ask("installer erase "), "error NOT_FOUND");
     assert_begins(ask("installer flush"), "error STALE");
 }
 
-static void test_only_the_connection_that_opened_last_may_write(void **state)
+TEST(test_only_the_connection_that_opened_last_may_write, open_blank)
 {
-    (void)state;
     assert_begins(fake_installer_ask(2, "installer write 0", data, 4096), "error STALE");
     assert_begins(write_data("0", 4096), "ok");
     assert_begins(fake_installer_ask(2, "installer erase 3", NULL, 0), "ok");
     assert_begins(write_data("0", 4096), "error STALE");
 }
 
-static void test_write_outside_whole_blocks_of_the_disk_is_invalid(void **state)
+TEST(test_write_outside_whole_blocks_of_the_disk_is_invalid, open_blank)
 {
     static const struct {
         const char *offset;
@@ -132,9 +123,8 @@ static void test_write_outside_whole_blocks_of_the_disk_is_invalid(void **state)
     }
 }
 
-static void test_verify_finds_a_flipped_bit(void **state)
+TEST(test_verify_finds_a_flipped_bit, open_blank)
 {
-    (void)state;
     assert_begins(write_data("0", sizeof data), "ok");
     assert_begins(write_data("69632", 512), "ok");
     assert_begins(verify_data(0, sizeof data), "ok");
@@ -144,15 +134,14 @@ static void test_verify_finds_a_flipped_bit(void **state)
     assert_begins(verify_data(0, sizeof data), "error CORRUPT");
 }
 
-static void test_verify_finds_a_disk_that_transfers_nothing(void **state)
+TEST(test_verify_finds_a_disk_that_transfers_nothing, open_blank)
 {
-    (void)state;
     fake_installer.is_inert = true;
     assert_begins(write_data("0", 4096), "ok");
     assert_begins(verify_data(0, 4096), "error CORRUPT");
 }
 
-static void test_no_write_follows_a_disk_error(void **state)
+TEST(test_no_write_follows_a_disk_error, open_blank)
 {
     for (unsigned kind = 0; kind < 4; kind++) {
         open_blank(state);
@@ -166,9 +155,8 @@ static void test_no_write_follows_a_disk_error(void **state)
     }
 }
 
-static void test_no_write_follows_a_reboot_request(void **state)
+TEST(test_no_write_follows_a_reboot_request, open_blank)
 {
-    (void)state;
     assert_begins(ask("installer rebooted"), "error INVALID");
     assert_begins(ask("installer reboot"), "ok");
     assert_begins(write_data("0", 4096), "error BUSY");
@@ -176,19 +164,5 @@ static void test_no_write_follows_a_reboot_request(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_code_tolerates_case_separators_and_look_alikes, open_blank),
-        cmocka_unit_test_setup(test_code_gives_matching_keys_that_depend_on_each_of_80_bits,
-                               open_blank),
-        cmocka_unit_test_setup(test_used_disk_is_accessed_only_when_named_for_erasure, open_blank),
-        cmocka_unit_test_setup(test_disk_that_got_data_after_the_listing_is_refused, open_blank),
-        cmocka_unit_test_setup(test_missing_or_ambiguous_serial_opens_nothing, open_blank),
-        cmocka_unit_test_setup(test_only_the_connection_that_opened_last_may_write, open_blank),
-        cmocka_unit_test_setup(test_write_outside_whole_blocks_of_the_disk_is_invalid, open_blank),
-        cmocka_unit_test_setup(test_verify_finds_a_flipped_bit, open_blank),
-        cmocka_unit_test_setup(test_verify_finds_a_disk_that_transfers_nothing, open_blank),
-        cmocka_unit_test_setup(test_no_write_follows_a_disk_error, open_blank),
-        cmocka_unit_test_setup(test_no_write_follows_a_reboot_request, open_blank),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* replicate/world/lookahead.h and its users, with jobs that run late, in any order, or never. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/hash64.h"
 #include "replicate/world/lookahead.h"
 #include "tests/unit/support/store_bench.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 /* -- other cores -- */
@@ -128,25 +123,22 @@ static unsigned run_series(enum speed chosen, uint32_t batches, uint64_t *elsewh
     return results;
 }
 
-static void test_lookahead_result_is_of_its_batch_and_series(void **state)
+TEST(test_lookahead_result_is_of_its_batch_and_series)
 {
-    (void)state;
     uint64_t elsewhere;
     assert_true(run_series(ERRATIC, BATCHES, &elsewhere) > 0);
     assert_true(elsewhere > 0);
 }
 
-static void test_lookahead_waits_for_no_core(void **state)
+TEST(test_lookahead_waits_for_no_core)
 {
-    (void)state;
     uint64_t elsewhere;
     assert_int_equal(run_series(STUCK, BATCHES, &elsewhere), 0);
     assert_int_equal(run_series(ABSENT, BATCHES, &elsewhere), 0);
 }
 
-static void test_lookahead_short_series_stays_in_the_loop(void **state)
+TEST(test_lookahead_short_series_stays_in_the_loop)
 {
-    (void)state;
     uint64_t elsewhere;
     assert_int_equal(run_series(PROMPT, BATCHES_MIN - 1, &elsewhere), 0);
 }
@@ -189,7 +181,7 @@ static void commit_all(struct sides *sides)
     }
 }
 
-static void test_epochs_with_writes_during_capture_reach_the_follower(void **state)
+TEST(test_epochs_with_writes_during_capture_reach_the_follower, sides_set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     speed = ERRATIC;
@@ -222,7 +214,7 @@ static void leak_frame(void *context, uint32_t page)
     fake->frames_used--;
 }
 
-static void test_jobs_from_before_a_step_down_are_ignored(void **state)
+TEST(test_jobs_from_before_a_step_down_are_ignored, sides_set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     struct world *world = sides->side[0].world;
@@ -246,7 +238,7 @@ static void test_jobs_from_before_a_step_down_are_ignored(void **state)
     }
 }
 
-static void test_parts_after_a_rotation_have_the_new_key(void **state)
+TEST(test_parts_after_a_rotation_have_the_new_key, sides_set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     speed = PROMPT;
@@ -281,9 +273,8 @@ static struct bench *begin_checkpoint(enum speed chosen)
     return bench;
 }
 
-static void test_checkpoint_by_jobs_has_the_content_of_its_beginning(void **state)
+TEST(test_checkpoint_by_jobs_has_the_content_of_its_beginning)
 {
-    (void)state;
     for (enum speed chosen = ERRATIC; chosen <= ABSENT; chosen++) {
         struct bench *bench = begin_checkpoint(chosen);
         bench_write_pages(bench, 0, PAGES / 5, 5, 9999);
@@ -298,9 +289,8 @@ static void test_checkpoint_by_jobs_has_the_content_of_its_beginning(void **stat
     }
 }
 
-static void test_checkpoint_by_jobs_finds_a_damaged_frame(void **state)
+TEST(test_checkpoint_by_jobs_finds_a_damaged_frame)
 {
-    (void)state;
     struct bench *bench = begin_checkpoint(PROMPT);
     bench->fake.frames[250][7] ^= 1;
     assert_int_equal(bench_run_checkpoint(bench), STATUS_CORRUPT);
@@ -308,20 +298,8 @@ static void test_checkpoint_by_jobs_finds_a_damaged_frame(void **state)
     bench_destroy(bench);
 }
 
-#define WITH_SIDES(test) cmocka_unit_test_setup_teardown(test, sides_set_up, sides_tear_down)
-
 int main(void)
 {
     seed = test_seed("lookahead", 18);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lookahead_result_is_of_its_batch_and_series),
-        cmocka_unit_test(test_lookahead_waits_for_no_core),
-        cmocka_unit_test(test_lookahead_short_series_stays_in_the_loop),
-        WITH_SIDES(test_epochs_with_writes_during_capture_reach_the_follower),
-        WITH_SIDES(test_jobs_from_before_a_step_down_are_ignored),
-        WITH_SIDES(test_parts_after_a_rotation_have_the_new_key),
-        cmocka_unit_test(test_checkpoint_by_jobs_has_the_content_of_its_beginning),
-        cmocka_unit_test(test_checkpoint_by_jobs_finds_a_damaged_frame),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

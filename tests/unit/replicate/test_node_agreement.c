@@ -1,16 +1,11 @@
 /* Whole nodes whose images differ (replicate/node/node_agreement.h), or whose RAM has errors. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "consensus/message_types.h"
 #include "replicate/world/image_private.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 30000, PAGE = 2000 };
 
@@ -94,9 +89,8 @@ static void scrub(struct nodes_node *node)
     (void)nodes_run(nodes, 20, NULL);
 }
 
-static void test_wrong_leader_restarts_and_all_report_it_until_a_scrub(void **state)
+TEST(test_wrong_leader_restarts_and_all_report_it_until_a_scrub, set_up, nodes_tear_down)
 {
-    (void)state;
     falsify(leader);
     settle(2 * AGREEMENT_POLL_MS + 1000);
     assert_int_equal(leader->restarts, 1);
@@ -110,9 +104,8 @@ static void test_wrong_leader_restarts_and_all_report_it_until_a_scrub(void **st
     }
 }
 
-static void test_wrong_digest_is_reported_again_by_a_replay(void **state)
+TEST(test_wrong_digest_is_reported_again_by_a_replay, set_up, nodes_tear_down)
 {
-    (void)state;
     falsify(leader);
     settle(500);
     nodes_power_cut(third);
@@ -129,9 +122,8 @@ static bool leader_is_contradicted(const struct nodes *all)
     return has(leader, CONDITION_DIGEST_MISMATCH);
 }
 
-static void test_contradicted_leader_releases_nothing_and_outvotes_nobody(void **state)
+TEST(test_contradicted_leader_releases_nothing_and_outvotes_nobody, set_up, nodes_tear_down)
 {
-    (void)state;
     nodes_power_cut(third);
     falsify(leader);
     assert_true(nodes_run(nodes, TURNS, leader_is_contradicted));
@@ -149,9 +141,8 @@ static void test_contradicted_leader_releases_nothing_and_outvotes_nobody(void *
     assert_true_value_is_served();
 }
 
-static void test_wrong_follower_rejoins_when_both_others_say_so(void **state)
+TEST(test_wrong_follower_rejoins_when_both_others_say_so, set_up, nodes_tear_down)
 {
-    (void)state;
     falsify(follower);
     settle(1000);
     assert_false(has_its_disk(follower));
@@ -159,9 +150,8 @@ static void test_wrong_follower_rejoins_when_both_others_say_so(void **state)
     assert_true_value_is_served();
 }
 
-static void test_wrong_follower_of_two_is_corrected_by_its_log(void **state)
+TEST(test_wrong_follower_of_two_is_corrected_by_its_log, set_up, nodes_tear_down)
 {
-    (void)state;
     nodes_power_cut(third);
     falsify(follower);
     settle(3 * AGREEMENT_POLL_MS);
@@ -169,9 +159,8 @@ static void test_wrong_follower_of_two_is_corrected_by_its_log(void **state)
     assert_true_value_is_served();
 }
 
-static void test_tie_is_led_by_the_log_and_broken_by_the_third_node(void **state)
+TEST(test_tie_is_led_by_the_log_and_broken_by_the_third_node, set_up, nodes_tear_down)
 {
-    (void)state;
     nodes_power_cut(third);
     falsify(leader);
     save(leader);
@@ -194,9 +183,8 @@ static void test_tie_is_led_by_the_log_and_broken_by_the_third_node(void **state
     assert_true_value_is_served();
 }
 
-static void test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition(void **state)
+TEST(test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition, set_up, nodes_tear_down)
 {
-    (void)state;
     save(follower);
     settle(500);
     follower->fake.frames[PAGE][0] ^= 1;
@@ -207,18 +195,7 @@ static void test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition
     assert_false(has(follower, CONDITION_MEMORY_ERRORS));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_wrong_leader_restarts_and_all_report_it_until_a_scrub),
-        TEST(test_wrong_digest_is_reported_again_by_a_replay),
-        TEST(test_contradicted_leader_releases_nothing_and_outvotes_nobody),
-        TEST(test_wrong_follower_rejoins_when_both_others_say_so),
-        TEST(test_wrong_follower_of_two_is_corrected_by_its_log),
-        TEST(test_tie_is_led_by_the_log_and_broken_by_the_third_node),
-        TEST(test_scrub_finds_a_flipped_bit_and_the_next_one_clears_the_condition),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

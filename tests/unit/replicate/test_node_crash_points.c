@@ -1,15 +1,10 @@
 /* Crash points in clusters of whole nodes, asked for by the world (include/abi_crashes.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi_crashes.h"
 #include "replicate/world/crash_points.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, SEED = 9 };
 
@@ -76,9 +71,8 @@ static unsigned count_of(enum moment_kind kind)
     return count;
 }
 
-static void test_crash_point_is_kept_while_a_node_is_away(void **state)
+TEST(test_crash_point_is_kept_while_a_node_is_away, set_up_three, nodes_tear_down)
 {
-    (void)state;
     nodes_power_cut(&nodes->node[nodes_host(nodes)->number % nodes->count + 1]);
     const uint64_t epoch = next_epoch();
     assert_int_equal(await_point(epoch, 0), 1);
@@ -89,9 +83,8 @@ static void test_crash_point_is_kept_while_a_node_is_away(void **state)
     assert_in_range(list()->moments[0].kind, MOMENT_SCHEDULED, MOMENT_BEFORE_REWIND);
 }
 
-static void test_crash_point_is_kept_once_across_a_failover(void **state)
+TEST(test_crash_point_is_kept_once_across_a_failover, set_up_three, nodes_tear_down)
 {
-    (void)state;
     const uint64_t epoch = next_epoch();
     for (unsigned turn = 0; list()->count == 0; turn++) {
         assert_true(turn < TURNS);
@@ -103,9 +96,8 @@ static void test_crash_point_is_kept_once_across_a_failover(void **state)
     assert_int_equal(list()->count, 1);
 }
 
-static void test_crash_loop_replaces_only_the_newest_crash_point(void **state)
+TEST(test_crash_loop_replaces_only_the_newest_crash_point, set_up_one, nodes_tear_down)
 {
-    (void)state;
     int64_t last = 0;
     for (unsigned crash = 0; crash < CRASH_POINTS_MAX + 3; crash++) {
         last = await_point(next_epoch(), 0);
@@ -120,9 +112,8 @@ static void test_crash_loop_replaces_only_the_newest_crash_point(void **state)
     assert_non_null(restore_point_in(list(), (uint32_t)last));
 }
 
-static void test_crash_loop_does_not_stop_the_schedule(void **state)
+TEST(test_crash_loop_does_not_stop_the_schedule, set_up_one, nodes_tear_down)
 {
-    (void)state;
     nodes_host(nodes)->node->keeper.every_ms = 600;
     for (unsigned crash = 0; count_of(MOMENT_SCHEDULED) < 3; crash++) {
         assert_true(crash < 30);
@@ -130,9 +121,8 @@ static void test_crash_loop_does_not_stop_the_schedule(void **state)
     }
 }
 
-static void test_crash_point_does_not_stand_in_for_a_scheduled_one(void **state)
+TEST(test_crash_point_does_not_stand_in_for_a_scheduled_one)
 {
-    (void)state;
     static struct moment_list draft;
     moment_list_clear(&draft);
     const enum moment_kind kinds[] = {MOMENT_SCHEDULED, MOMENT_BEFORE_CRASH, MOMENT_BEFORE_REWIND};
@@ -151,9 +141,8 @@ static void test_crash_point_does_not_stand_in_for_a_scheduled_one(void **state)
     assert_int_equal(draft.count, 3 + 20);
 }
 
-static void test_many_crashes_do_not_hide_a_loss(void **state)
+TEST(test_many_crashes_do_not_hide_a_loss, set_up_one, nodes_tear_down)
 {
-    (void)state;
     struct node *node = nodes_host(nodes)->node;
     for (unsigned crash = 0; crash < ABI_CRASH_EVENTS_PER_MINUTE; crash++) {
         assert_int_equal(keeper_crash_event(node, "a crash", false), 0);
@@ -168,18 +157,7 @@ static void test_many_crashes_do_not_hide_a_loss(void **state)
                      -ABI_EINVAL);
 }
 
-#define OF_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
-#define OF_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        OF_THREE(test_crash_point_is_kept_while_a_node_is_away),
-        OF_THREE(test_crash_point_is_kept_once_across_a_failover),
-        OF_ONE(test_crash_loop_replaces_only_the_newest_crash_point),
-        OF_ONE(test_crash_loop_does_not_stop_the_schedule),
-        cmocka_unit_test(test_crash_point_does_not_stand_in_for_a_scheduled_one),
-        OF_ONE(test_many_crashes_do_not_hide_a_loss),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

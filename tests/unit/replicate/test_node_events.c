@@ -1,16 +1,11 @@
 /* What nodes tell a person of what happened (replicate/node/node_events.c), on whole nodes in
  * virtual time: each thing once, with its time of day, by the node that knows it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "include/event.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 30000 };
 
@@ -53,9 +48,8 @@ static bool run_until_told(const char *kind, const char *text)
     return count_all(kind, text) == 1;
 }
 
-static void test_node_events_takeover_names_both_nodes_and_the_wait(void **state)
+TEST(test_node_events_takeover_names_both_nodes_and_the_wait, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *host = nodes_host(nodes);
     char from[64];
     (void)snprintf(from, sizeof from, "from node %u, which fell silent; clients waited",
@@ -68,9 +62,8 @@ static void test_node_events_takeover_names_both_nodes_and_the_wait(void **state
     assert_in_range(events->takeover_waited_ms, 50, 5000);
 }
 
-static void test_node_events_lost_node_is_told_once_and_once_when_it_is_back(void **state)
+TEST(test_node_events_lost_node_is_told_once_and_once_when_it_is_back, set_up, nodes_tear_down)
 {
-    (void)state;
     unsigned standby = nodes_host(nodes)->number % nodes->count + 1;
     char lost[32], back[32];
     (void)snprintf(lost, sizeof lost, "node %u is lost", standby);
@@ -86,9 +79,8 @@ static void test_node_events_lost_node_is_told_once_and_once_when_it_is_back(voi
 }
 
 /* It fell silent while nobody led who could have told. */
-static void test_node_events_host_that_died_is_told_as_lost_by_the_next_one(void **state)
+TEST(test_node_events_host_that_died_is_told_as_lost_by_the_next_one, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *host = nodes_host(nodes);
     char lost[32];
     (void)snprintf(lost, sizeof lost, "node %u is lost", host->number);
@@ -96,9 +88,8 @@ static void test_node_events_host_that_died_is_told_as_lost_by_the_next_one(void
     assert_true(run_until_told(EVENT_NODE, lost));
 }
 
-static void test_node_events_move_is_no_takeover(void **state)
+TEST(test_node_events_move_is_no_takeover, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *host = nodes_host(nodes);
     unsigned target = host->number % nodes->count + 1;
     char moved[64];
@@ -109,9 +100,8 @@ static void test_node_events_move_is_no_takeover(void **state)
     assert_int_equal(count_all(EVENT_FAILOVER, ""), 0);
 }
 
-static void test_node_events_last_node_misses_the_majority_until_it_is_back(void **state)
+TEST(test_node_events_last_node_misses_the_majority_until_it_is_back, set_up, nodes_tear_down)
 {
-    (void)state;
     for (unsigned number = 2; number <= nodes->count; number++) {
         nodes_power_cut(&nodes->node[number]);
     }
@@ -120,9 +110,8 @@ static void test_node_events_last_node_misses_the_majority_until_it_is_back(void
     assert_true(run_until_told(EVENT_MAJORITY, "node 1 hears a majority again"));
 }
 
-static void test_node_events_clock_that_most_contradict_is_named(void **state)
+TEST(test_node_events_clock_that_most_contradict_is_named, set_up, nodes_tear_down)
 {
-    (void)state;
     nodes->node[2].fake.wall_clock_ns -= 3600000000000ull;
     assert_true(run_until_told(EVENT_CLOCK, "the clock below node 2 is 3"));
     assert_int_equal(count_all(EVENT_CLOCK, "behind those of the others"), 1);
@@ -130,9 +119,8 @@ static void test_node_events_clock_that_most_contradict_is_named(void **state)
     assert_true(run_until_told(EVENT_CLOCK, "node 2 is right again"));
 }
 
-static void test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees(void **state)
+TEST(test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees, set_up, nodes_tear_down)
 {
-    (void)state;
     nodes->node[2].fake.wall_clock_ns -= 3600000000000ull;
     assert_true(run_until_told(EVENT_CLOCK, "the clock below node 2 is 3"));
     nodes_power_cut(&nodes->node[1]);
@@ -140,9 +128,8 @@ static void test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees(vo
     assert_true(node_condition_is_raised(nodes->node[2].node, CONDITION_NODE_CLOCK));
 }
 
-static void test_node_events_lost_disk_is_told_and_when_all_is_there_again(void **state)
+TEST(test_node_events_lost_disk_is_told_and_when_all_is_there_again, set_up, nodes_tear_down)
 {
-    (void)state;
     unsigned standby = nodes_host(nodes)->number % nodes->count + 1;
     struct nodes_node *node = &nodes->node[standby];
     char blank[64], whole[64];
@@ -158,16 +145,5 @@ static void test_node_events_lost_disk_is_told_and_when_all_is_there_again(void 
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_node_events_takeover_names_both_nodes_and_the_wait),
-        TEST(test_node_events_lost_node_is_told_once_and_once_when_it_is_back),
-        TEST(test_node_events_host_that_died_is_told_as_lost_by_the_next_one),
-        TEST(test_node_events_move_is_no_takeover),
-        TEST(test_node_events_last_node_misses_the_majority_until_it_is_back),
-        TEST(test_node_events_lost_disk_is_told_and_when_all_is_there_again),
-        TEST(test_node_events_clock_that_most_contradict_is_named),
-        TEST(test_node_events_wrong_clock_stays_wrong_while_no_majority_agrees),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* A world never resumes on a processor with fewer features than it has seen
  * (replicate/node/node_features.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5 };
 
@@ -79,9 +74,8 @@ static void assert_runs_only_on(unsigned number)
     assert_int_equal(host(), number);
 }
 
-static void test_features_lesser_node_votes_and_is_no_target(void **state)
+TEST(test_features_lesser_node_votes_and_is_no_target, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(GREATER);
     restart(2, LESSER);
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
@@ -93,9 +87,8 @@ static void test_features_lesser_node_votes_and_is_no_target(void **state)
     assert_runs_only_on(3);
 }
 
-static void test_features_lesser_node_with_longest_log_hands_over(void **state)
+TEST(test_features_lesser_node_with_longest_log_hands_over, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(GREATER);
     restart(2, LESSER);
     nodes_power_cut(&nodes->node[3]);
@@ -108,9 +101,8 @@ static void test_features_lesser_node_with_longest_log_hands_over(void **state)
     assert_true(nodes_said(&nodes->node[2], "offers the leadership to node 3"));
 }
 
-static void test_features_cold_start_on_lesser_nodes_waits_for_owner(void **state)
+TEST(test_features_cold_start_on_lesser_nodes_waits_for_owner, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(GREATER);
     for (unsigned number = 1; number <= 3; number++) {
         restart(number, LESSER);
@@ -121,9 +113,8 @@ static void test_features_cold_start_on_lesser_nodes_waits_for_owner(void **stat
     assert_false(answers(3, "status", "features missing"));
 }
 
-static void test_features_of_later_leader_are_added(void **state)
+TEST(test_features_of_later_leader_are_added, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(LESSER);
     restart(2, GREATER);
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
@@ -132,18 +123,16 @@ static void test_features_of_later_leader_are_added(void **state)
     assert_true(answers(1, "status", "features missing pclmulqdq\n"));
 }
 
-static void test_features_that_need_avx_do_not_count_without_it(void **state)
+TEST(test_features_that_need_avx_do_not_count_without_it, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(WITH_FMA);
     restart(2, LESSER);
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     assert_false(answers(2, "status", "features missing"));
 }
 
-static void test_features_of_older_record_are_those_of_its_writer(void **state)
+TEST(test_features_of_older_record_are_those_of_its_writer, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(UNSET);
     nodes_power_cut(&nodes->node[1]);
     restart(2, LESSER);
@@ -153,9 +142,8 @@ static void test_features_of_older_record_are_those_of_its_writer(void **state)
     assert_runs_only_on(1);
 }
 
-static void test_features_older_record_resumes_without_its_writer(void **state)
+TEST(test_features_older_record_resumes_without_its_writer, set_up, nodes_tear_down)
 {
-    (void)state;
     begin(UNSET);
     nodes_power_cut(&nodes->node[1]);
     restart(2, LESSER);
@@ -163,18 +151,7 @@ static void test_features_older_record_resumes_without_its_writer(void **state)
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_features_lesser_node_votes_and_is_no_target),
-        TEST(test_features_lesser_node_with_longest_log_hands_over),
-        TEST(test_features_cold_start_on_lesser_nodes_waits_for_owner),
-        TEST(test_features_of_later_leader_are_added),
-        TEST(test_features_that_need_avx_do_not_count_without_it),
-        TEST(test_features_of_older_record_are_those_of_its_writer),
-        TEST(test_features_older_record_resumes_without_its_writer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,14 +1,9 @@
 /* Frames follow the world in a move (replicate/world/world_frames.h), in virtual time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "replicate/world/world_frames.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { SETTLE_MS = 1500, LIMIT_MS = 500, FRAME_BYTES = 60 };
 
@@ -74,9 +69,8 @@ static enum status offer(uint64_t epoch, size_t frame_bytes)
                                offsetof(struct unseen_frame, frame) + frame_bytes);
 }
 
-static void test_frames_of_a_whole_ring_follow_a_move(void **state)
+TEST(test_frames_of_a_whole_ring_follow_a_move, set_up, nodes_tear_down)
 {
-    (void)state;
     world_pause(source->node->world, true);
     receive_at_source(ABI_FRAME_SLOTS);
     move();
@@ -84,9 +78,8 @@ static void test_frames_of_a_whole_ring_follow_a_move(void **state)
     assert_int_equal(source->node->world->frames_in, 0);
 }
 
-static void test_frames_after_a_move_follow_only_briefly(void **state)
+TEST(test_frames_after_a_move_follow_only_briefly, set_up, nodes_tear_down)
 {
-    (void)state;
     move();
     receive_at_source(1);
     run(NODE_MOVE_STRAGGLERS_MS);
@@ -94,9 +87,8 @@ static void test_frames_after_a_move_follow_only_briefly(void **state)
     assert_int_equal(frames_at_target(), 1);
 }
 
-static void test_frames_older_than_the_outage_limit_are_dropped(void **state)
+TEST(test_frames_older_than_the_outage_limit_are_dropped, set_up, nodes_tear_down)
 {
-    (void)state;
     limit_outages();
     world_pause(source->node->world, true);
     receive_at_source(2);
@@ -106,9 +98,8 @@ static void test_frames_older_than_the_outage_limit_are_dropped(void **state)
     assert_int_equal(frames_at_target(), 1);
 }
 
-static void test_frames_delayed_on_the_link_beyond_the_limit_are_dropped(void **state)
+TEST(test_frames_delayed_on_the_link_beyond_the_limit_are_dropped, set_up, nodes_tear_down)
 {
-    (void)state;
     limit_outages();
     move();
     const uint64_t epoch = source->node->world->left_epoch;
@@ -118,31 +109,20 @@ static void test_frames_delayed_on_the_link_beyond_the_limit_are_dropped(void **
     assert_int_equal(frames_at_target(), 1);
 }
 
-static void test_frames_of_another_epoch_are_dropped(void **state)
+TEST(test_frames_of_another_epoch_are_dropped, set_up, nodes_tear_down)
 {
-    (void)state;
     move();
     assert_int_equal(offer(source->node->world->left_epoch - 1, FRAME_BYTES), STATUS_OK);
     assert_int_equal(frames_at_target(), 0);
 }
 
-static void test_frames_of_a_wrong_size_are_invalid(void **state)
+TEST(test_frames_of_a_wrong_size_are_invalid, set_up, nodes_tear_down)
 {
-    (void)state;
     assert_int_equal(offer(0, 13), STATUS_INVALID);
     assert_int_equal(offer(0, ABI_FRAME_BYTES_MAX + 1), STATUS_INVALID);
 }
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_frames_of_a_whole_ring_follow_a_move),
-        TEST(test_frames_after_a_move_follow_only_briefly),
-        TEST(test_frames_older_than_the_outage_limit_are_dropped),
-        TEST(test_frames_delayed_on_the_link_beyond_the_limit_are_dropped),
-        TEST(test_frames_of_another_epoch_are_dropped),
-        TEST(test_frames_of_a_wrong_size_are_invalid),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

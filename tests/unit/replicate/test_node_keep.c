@@ -1,15 +1,10 @@
 /* A checkpoint that stays on a node's disk while somebody reads it there
  * (replicate/node/node_keep.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, SEED = 5 };
 
@@ -62,9 +57,8 @@ static void assert_all_pages_verify(struct store *store)
     assert_int_equal(found, store_pinned_pages(store));
 }
 
-static void test_node_keeps_a_checkpoint_while_newer_ones_come(void **state)
+TEST(test_node_keeps_a_checkpoint_while_newer_ones_come)
 {
-    (void)state;
     struct nodes_node *node = &nodes->node[1];
     uint64_t epoch = keep(node, nodes->committed);
     for (unsigned i = 0; i < 5; i++) {
@@ -75,9 +69,8 @@ static void test_node_keeps_a_checkpoint_while_newer_ones_come(void **state)
     assert_all_pages_verify(node->node->store);
 }
 
-static void test_node_lets_go_when_it_is_told_or_nobody_asks_any_more(void **state)
+TEST(test_node_lets_go_when_it_is_told_or_nobody_asks_any_more)
 {
-    (void)state;
     struct nodes_node *node = &nodes->node[2];
     (void)keep(node, nodes->committed);
     assert_string_equal(nodes_ask(node, "keep-checkpoint none"), "ok\n");
@@ -89,11 +82,10 @@ static void test_node_lets_go_when_it_is_told_or_nobody_asks_any_more(void **sta
     assert_null(store_pinned(node->node->store));
 }
 
-static void test_node_keeps_no_epoch_that_cannot_be(void **state)
+TEST(test_node_keeps_no_epoch_that_cannot_be)
 {
     static const char *const lines[] = {"keep-checkpoint 0", "keep-checkpoint x",
                                         "keep-checkpoint -1", "keep-checkpoint 1 2"};
-    (void)state;
     for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         assert_non_null(strstr(nodes_ask(&nodes->node[3], lines[i]), "error INVALID"));
     }
@@ -103,10 +95,5 @@ static void test_node_keeps_no_epoch_that_cannot_be(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_node_keeps_a_checkpoint_while_newer_ones_come),
-        cmocka_unit_test(test_node_lets_go_when_it_is_told_or_nobody_asks_any_more),
-        cmocka_unit_test(test_node_keeps_no_epoch_that_cannot_be),
-    };
-    return cmocka_run_group_tests(tests, set_up, nodes_tear_down);
+    return tests_run(set_up, nodes_tear_down);
 }

@@ -50,11 +50,10 @@ static bool is_suspended_by(struct nodes_node *node, const struct lineage_record
     return status_has(node, "lineage suspended 1");
 }
 
-static void test_lineage_notice_suspends_a_sole_voter_for_good(void **state)
+TEST(test_lineage_notice_suspends_a_sole_voter_for_good, set_up_one, nodes_tear_down)
 {
     struct nodes_node *node = leader();
     const struct lineage_record record = notice_for(&draft.head, &owner);
-    (void)state;
     listen_to_all();
     assert_true(is_suspended_by(node, &record));
     assert_false(world_hosting(node->node->world) || node_majority(node->node));
@@ -67,11 +66,10 @@ static void test_lineage_notice_suspends_a_sole_voter_for_good(void **state)
     assert_false(fake_machine_has_failed(&node->fake)); /* it wrote nothing */
 }
 
-static void test_lineage_notice_is_passed_on_by_a_suspended_node(void **state)
+TEST(test_lineage_notice_is_passed_on_by_a_suspended_node, set_up_three, nodes_tear_down)
 {
     struct nodes_node *first = follower(0), *second = leader();
     const struct lineage_record record = notice_for(&draft.head, &owner);
-    (void)state;
     listen_to_all();
     assert_true(is_suspended_by(first, &record));
     RUN_UNTIL(sent_count > 0);
@@ -79,12 +77,11 @@ static void test_lineage_notice_is_passed_on_by_a_suspended_node(void **state)
     assert_true(is_suspended_by(second, &sent));
 }
 
-static void test_lineage_notice_keeps_a_damaged_disk_from_being_erased(void **state)
+TEST(test_lineage_notice_keeps_a_damaged_disk_from_being_erased, set_up_three, nodes_tear_down)
 {
     struct nodes_node *node = follower(0);
     static uint8_t superblocks[2 * DISK_BLOCK_BYTES];
     const struct lineage_record record = notice_for(&draft.head, &owner);
-    (void)state;
     listen_to_all();
     node_await_repair(node->node, "a test");
     memcpy(superblocks, node->fake.disk.current, sizeof superblocks);
@@ -93,11 +90,10 @@ static void test_lineage_notice_keeps_a_damaged_disk_from_being_erased(void **st
     assert_memory_equal(superblocks, node->fake.disk.current, sizeof superblocks);
 }
 
-static void test_lineage_notice_of_an_earlier_recovery_counts(void **state)
+TEST(test_lineage_notice_of_an_earlier_recovery_counts, set_up_one, nodes_tear_down)
 {
     struct lineage_record record = notice_for(&draft.head, &owner);
     struct roster_head later = draft.head;
-    (void)state;
     listen_to_all();
     for (unsigned more = 1; more < LINEAGE_NOTICES_MAX; more++) {
         later.lineage[more] ^= 1;
@@ -112,10 +108,9 @@ static void assert_ignored(const struct lineage_record *record)
     assert_progress();
 }
 
-static void test_lineage_notice_needs_an_administrator_of_that_very_lineage(void **state)
+TEST(test_lineage_notice_needs_an_administrator_of_that_very_lineage, set_up_one, nodes_tear_down)
 {
     struct roster_head other = draft.head;
-    (void)state;
     listen_to_all();
     struct lineage_record record = notice_for(&draft.head, &leader()->node->identity);
     lineage_tag(&record, &leader()->node->keys);
@@ -137,11 +132,10 @@ static void test_lineage_notice_needs_an_administrator_of_that_very_lineage(void
     assert_true(is_suspended_by(leader(), &record));
 }
 
-static void test_lineage_notices_of_a_first_disk_reach_the_others_and_last(void **state)
+TEST(test_lineage_notices_of_a_first_disk_reach_the_others_and_last, set_up_three, nodes_tear_down)
 {
     struct nodes_node *first = &nodes->node[1], *second = &nodes->node[2];
     const struct lineage_record record = own_notices();
-    (void)state;
     listen_to_all();
     nodes_power_cut(first);
     memcpy(first->fake.disk.current + LINEAGE_FIRST_DISK_OFFSET, &record, sizeof record);
@@ -157,12 +151,12 @@ static void test_lineage_notices_of_a_first_disk_reach_the_others_and_last(void 
     assert_memory_equal(&sent, &record, sizeof record);
 }
 
-static void test_lineage_notices_answer_an_announcement_and_name_who_is_suspended(void **state)
+TEST(test_lineage_notices_answer_an_announcement_and_name_who_is_suspended, set_up_one,
+     nodes_tear_down)
 {
     struct nodes_node *node = leader();
     struct lineage_record record = own_notices();
     const struct roster_datagram announcement = {.magic = ROSTER_DATAGRAM_MAGIC};
-    (void)state;
     listen_to_all();
     assert_false(is_suspended_by(node, &record));
     RUN_UNTIL(sent_count > 0);
@@ -177,14 +171,5 @@ static void test_lineage_notices_answer_an_announcement_and_name_who_is_suspende
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        WITH_ONE(test_lineage_notice_suspends_a_sole_voter_for_good),
-        WITH_THREE(test_lineage_notice_is_passed_on_by_a_suspended_node),
-        WITH_THREE(test_lineage_notice_keeps_a_damaged_disk_from_being_erased),
-        WITH_ONE(test_lineage_notice_of_an_earlier_recovery_counts),
-        WITH_ONE(test_lineage_notice_needs_an_administrator_of_that_very_lineage),
-        WITH_THREE(test_lineage_notices_of_a_first_disk_reach_the_others_and_last),
-        WITH_ONE(test_lineage_notices_answer_an_announcement_and_name_who_is_suspended),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -31,17 +31,17 @@ static void start_spare(uint8_t number)
 
 /* --- Who counts --- */
 
-static void test_members_absent_spares_withdraw_no_capability_and_delay_no_point(void **state)
+TEST(test_members_absent_spares_withdraw_no_capability_and_delay_no_point, set_up_one,
+     nodes_tear_down)
 {
-    (void)state;
     add_spares();
     assert_int_equal(node_capabilities(leader()->node), leader()->node->release.capabilities);
     RUN_UNTIL(strstr(ask(leader(), "moments keep 7 first"), "kept 1") != NULL);
 }
 
-static void test_members_absent_voter_withdraws_capabilities_but_keeps_large_epochs(void **state)
+TEST(test_members_absent_voter_withdraws_capabilities_but_keeps_large_epochs, set_up_three,
+     nodes_tear_down)
 {
-    (void)state;
     commit();
     nodes_power_cut(follower(0));
     assert_progress();
@@ -49,9 +49,9 @@ static void test_members_absent_voter_withdraws_capabilities_but_keeps_large_epo
     assert_true(node_common_capabilities(leader()->node, ABSENT_AS_LAST_OR_NONE) != 0);
 }
 
-static void test_members_spare_counts_as_it_was_until_its_number_has_a_new_holder(void **state)
+TEST(test_members_spare_counts_as_it_was_until_its_number_has_a_new_holder, set_up_one,
+     nodes_tear_down)
 {
-    (void)state;
     add_spares();
     nodes->node[2].fake.machine.lacks_for_programs = "SSE4.2";
     start_spare(2);
@@ -71,9 +71,8 @@ static void restart_as(struct nodes_node *node, bool is_dedicated)
     assert_progress();
 }
 
-static void test_members_short_timers_need_all_nodes_and_outlast_a_death(void **state)
+TEST(test_members_short_timers_need_all_nodes_and_outlast_a_death, set_up_three, nodes_tear_down)
 {
-    (void)state;
     restart_as(&nodes->node[1], true);
     restart_as(&nodes->node[2], true);
     assert_false(node_all_are_dedicated(nodes->node[1].node));
@@ -89,9 +88,8 @@ static uint64_t today_ns(void *context)
     return CLOCK_REAL_NS_MIN + DAY_NS * (fake->node == 1 ? 1 : 9) + fake->now_ns;
 }
 
-static void test_members_clocks_of_spares_do_not_outvote_the_voter(void **state)
+TEST(test_members_clocks_of_spares_do_not_outvote_the_voter, set_up_one, nodes_tear_down)
 {
-    (void)state;
     FOR_EACH_NODE (number, node_set_up_to(NODES_MAX)) {
         nodes->node[number].fake.machine.wall_clock_ns = today_ns;
     }
@@ -104,9 +102,8 @@ static void test_members_clocks_of_spares_do_not_outvote_the_voter(void **state)
     assert_true(nodes_said(&nodes->node[2], "the clock below node 2"));
 }
 
-static void test_members_sole_voter_with_a_spare_never_gives_up_its_disk(void **state)
+TEST(test_members_sole_voter_with_a_spare_never_gives_up_its_disk, set_up_one, nodes_tear_down)
 {
-    (void)state;
     add_spares();
     start_spare(2);
     struct nodes_node *sole = leader();
@@ -117,9 +114,8 @@ static void test_members_sole_voter_with_a_spare_never_gives_up_its_disk(void **
     assert_int_equal(nodes_raft_id(leader()), id);
 }
 
-static void test_members_small_newcomer_passes_a_large_epoch_by_a_checkpoint(void **state)
+TEST(test_members_small_newcomer_passes_a_large_epoch_by_a_checkpoint, set_up_one, nodes_tear_down)
 {
-    (void)state;
     static uint8_t content[64 * ABI_PAGE_BYTES];
     struct nodes_node *small = &nodes->node[2];
     uint32_t first, end;
@@ -152,9 +148,9 @@ static void move_to(const struct nodes_node *node)
     RUN_UNTIL(nodes_host(nodes) == node);
 }
 
-static void test_placement_move_to_a_node_without_a_vote_is_refused_with_the_reason(void **state)
+TEST(test_placement_move_to_a_node_without_a_vote_is_refused_with_the_reason, set_up_one,
+     nodes_tear_down)
 {
-    (void)state;
     add_spares();
     start_spare(2);
     set_member(3, ROSTER_LEAVING, 3);
@@ -165,9 +161,9 @@ static void test_placement_move_to_a_node_without_a_vote_is_refused_with_the_rea
     ASSERT_HAS(ask(leader(), "move 4294967297"), "no such node");
 }
 
-static void test_placement_avoided_node_hands_the_world_on_and_loses_elections(void **state)
+TEST(test_placement_avoided_node_hands_the_world_on_and_loses_elections, set_up_three,
+     nodes_tear_down)
 {
-    (void)state;
     const struct nodes_node *avoided = leader();
     set_lead(avoided, ROSTER_LEAD_AVOID);
     for (unsigned round = 0; round < 6; round++) {
@@ -180,9 +176,8 @@ static void test_placement_avoided_node_hands_the_world_on_and_loses_elections(v
     }
 }
 
-static void test_placement_avoided_node_runs_the_world_while_no_other_can(void **state)
+TEST(test_placement_avoided_node_runs_the_world_while_no_other_can, set_up_three, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *wanted = leader();
     set_lead(follower(0), ROSTER_LEAD_AVOID);
     set_lead(follower(1), ROSTER_LEAD_AVOID);
@@ -194,9 +189,9 @@ static void test_placement_avoided_node_runs_the_world_while_no_other_can(void *
     RUN_UNTIL(nodes_host(nodes) == wanted);
 }
 
-static void test_placement_avoided_node_does_not_return_the_world_to_its_giver(void **state)
+TEST(test_placement_avoided_node_does_not_return_the_world_to_its_giver, set_up_three,
+     nodes_tear_down)
 {
-    (void)state;
     const struct nodes_node *avoided = follower(0);
     set_lead(avoided, ROSTER_LEAD_AVOID);
     for (unsigned round = 0; round < 2; round++) {
@@ -208,9 +203,8 @@ static void test_placement_avoided_node_does_not_return_the_world_to_its_giver(v
     }
 }
 
-static void test_placement_flapping_preferred_node_gets_the_world_once(void **state)
+TEST(test_placement_flapping_preferred_node_gets_the_world_once, set_up_three, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *preferred = follower(0);
     set_lead(preferred, ROSTER_LEAD_PREFER);
     for (unsigned life = 0; life < 3; life++) {
@@ -226,9 +220,9 @@ static void test_placement_flapping_preferred_node_gets_the_world_once(void **st
     assert_ptr_equal(leader(), preferred);
 }
 
-static void test_placement_owners_choice_holds_idly_until_the_preferences_change(void **state)
+TEST(test_placement_owners_choice_holds_idly_until_the_preferences_change, set_up_three,
+     nodes_tear_down)
 {
-    (void)state;
     const struct nodes_node *preferred = follower(0), *avoided = follower(1);
     set_lead(preferred, ROSTER_LEAD_PREFER);
     set_lead(avoided, ROSTER_LEAD_AVOID);
@@ -246,23 +240,8 @@ static void test_placement_owners_choice_holds_idly_until_the_preferences_change
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        WITH_ONE(test_members_absent_spares_withdraw_no_capability_and_delay_no_point),
-        WITH_THREE(test_members_absent_voter_withdraws_capabilities_but_keeps_large_epochs),
-        WITH_THREE(test_members_short_timers_need_all_nodes_and_outlast_a_death),
-        WITH_ONE(test_members_spare_counts_as_it_was_until_its_number_has_a_new_holder),
-        WITH_ONE(test_members_clocks_of_spares_do_not_outvote_the_voter),
-        WITH_ONE(test_members_sole_voter_with_a_spare_never_gives_up_its_disk),
-        WITH_ONE(test_members_small_newcomer_passes_a_large_epoch_by_a_checkpoint),
-        WITH_ONE(test_placement_move_to_a_node_without_a_vote_is_refused_with_the_reason),
-        WITH_THREE(test_placement_avoided_node_hands_the_world_on_and_loses_elections),
-        WITH_THREE(test_placement_avoided_node_runs_the_world_while_no_other_can),
-        WITH_THREE(test_placement_avoided_node_does_not_return_the_world_to_its_giver),
-        WITH_THREE(test_placement_flapping_preferred_node_gets_the_world_once),
-        WITH_THREE(test_placement_owners_choice_holds_idly_until_the_preferences_change),
-    };
     if (argc > 1) {
         cmocka_set_test_filter(argv[1]);
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

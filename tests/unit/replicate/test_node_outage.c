@@ -1,14 +1,9 @@
 /* The measurement of outages (replicate/world/world_outage.h), on whole nodes in virtual time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 #define MS 1000000ull
 #define HOUR (3600000 * MS)
@@ -136,9 +131,8 @@ static void toggle_disk(struct nodes_node *node)
     node->fake.disk.silent = !node->fake.disk.silent;
 }
 
-static void test_idle_time_makes_no_epoch_and_no_outage(void **state)
+TEST(test_idle_time_makes_no_epoch_and_no_outage, set_up_three, nodes_tear_down)
 {
-    (void)state;
     run(LONG_MS);
     const uint64_t committed = nodes->committed;
     run(LONG_MS);
@@ -149,9 +143,8 @@ static void test_idle_time_makes_no_epoch_and_no_outage(void **state)
     assert_int_equal(outage_ms(), 0);
 }
 
-static void test_lost_quorum_of_an_idle_world_counts_from_its_loss(void **state)
+TEST(test_lost_quorum_of_an_idle_world_counts_from_its_loss, set_up_three, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *leader = nodes_host(nodes);
     run(2 * LONG_MS);
     nodes_power_cut(leader);
@@ -161,9 +154,8 @@ static void test_lost_quorum_of_an_idle_world_counts_from_its_loss(void **state)
     assert_long_outage();
 }
 
-static void test_short_stall_drops_nothing(void **state)
+TEST(test_short_stall_drops_nothing, set_up_one, nodes_tear_down)
 {
-    (void)state;
     for_all(toggle_disk);
     produce_frames();
     run(LIMIT_MS - 500);
@@ -172,9 +164,8 @@ static void test_short_stall_drops_nothing(void **state)
     assert_true(stamped_sent > 0);
 }
 
-static void test_long_stall_holds_the_world_and_drops_stamped_frames(void **state)
+TEST(test_long_stall_holds_the_world_and_drops_stamped_frames, set_up_three, nodes_tear_down)
 {
-    (void)state;
     for_all(toggle_disk);
     produce_frames();
     run(LONG_MS);
@@ -186,9 +177,8 @@ static void test_long_stall_holds_the_world_and_drops_stamped_frames(void **stat
     assert_true(plain_sent > 0);
 }
 
-static void test_failover_at_the_end_of_a_stall_does_not_hide_it(void **state)
+TEST(test_failover_at_the_end_of_a_stall_does_not_hide_it, set_up_three, nodes_tear_down)
 {
-    (void)state;
     for_all(toggle_disk);
     produce_frames();
     run(LONG_MS);
@@ -198,9 +188,8 @@ static void test_failover_at_the_end_of_a_stall_does_not_hide_it(void **state)
     assert_int_equal(stamped_sent, 0);
 }
 
-static void test_paused_node_drops_the_frames_of_its_open_epoch(void **state)
+TEST(test_paused_node_drops_the_frames_of_its_open_epoch, set_up_one, nodes_tear_down)
 {
-    (void)state;
     produce_frames();
     nodes->node[1].fake.now_ns += LONG_MS * MS;
     assert_long_outage();
@@ -208,9 +197,8 @@ static void test_paused_node_drops_the_frames_of_its_open_epoch(void **state)
     assert_int_equal(plain_sent, 1);
 }
 
-static void test_power_failure_repeats_no_stamped_frame(void **state)
+TEST(test_power_failure_repeats_no_stamped_frame, set_up_one, nodes_tear_down)
 {
-    (void)state;
     produce_frames();
     run(50);
     cut_power(LONG_MS);
@@ -219,9 +207,8 @@ static void test_power_failure_repeats_no_stamped_frame(void **state)
     assert_int_equal(plain_sent, 2);
 }
 
-static void test_short_power_failure_is_within_the_limit(void **state)
+TEST(test_short_power_failure_is_within_the_limit, set_up_three, nodes_tear_down)
 {
-    (void)state;
     cut_power(1000);
     assert_int_equal(outage_ms(), 0);
 }
@@ -232,9 +219,8 @@ static bool has_resumed(const struct nodes *all)
     return nodes_host(nodes) != NULL;
 }
 
-static void test_resumes_without_a_commit_do_not_end_an_outage(void **state)
+TEST(test_resumes_without_a_commit_do_not_end_an_outage, set_up_three, nodes_tear_down)
 {
-    (void)state;
     for (unsigned i = 0; i < 5; i++) {
         cut_power(800);
         assert_true(nodes_run(nodes, LONG_MS, has_resumed));
@@ -247,9 +233,8 @@ static void set_clock_back(struct nodes_node *node)
     node->fake.wall_clock_ns -= HOUR;
 }
 
-static void test_clocks_that_went_backwards_exceed_the_limit_once(void **state)
+TEST(test_clocks_that_went_backwards_exceed_the_limit_once, set_up_three, nodes_tear_down)
 {
-    (void)state;
     for_all(set_clock_back);
     cut_power(100);
     assert_int_equal(outage_ms(), ABI_OUTAGE_UNKNOWN);
@@ -257,18 +242,16 @@ static void test_clocks_that_went_backwards_exceed_the_limit_once(void **state)
     assert_int_equal(outage_ms(), ABI_OUTAGE_UNKNOWN);
 }
 
-static void test_one_right_clock_measures_a_power_failure(void **state)
+TEST(test_one_right_clock_measures_a_power_failure, set_up_three, nodes_tear_down)
 {
-    (void)state;
     nodes->node[1].fake.wall_clock_ns -= LONG_MS * MS;
     nodes->node[2].fake.wall_clock_ns -= LONG_MS * MS;
     cut_power(LONG_MS);
     assert_long_outage();
 }
 
-static void test_differing_clocks_make_no_outage_of_a_failover(void **state)
+TEST(test_differing_clocks_make_no_outage_of_a_failover, set_up_three, nodes_tear_down)
 {
-    (void)state;
     const unsigned next = nodes_host(nodes)->number % 3 + 1;
     nodes->node[next].fake.wall_clock_ns += HOUR;
     set_clock_back(&nodes->node[next % 3 + 1]);
@@ -277,9 +260,8 @@ static void test_differing_clocks_make_no_outage_of_a_failover(void **state)
     assert_int_equal(outage_ms(), 0);
 }
 
-static void test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage(void **state)
+TEST(test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage, set_up_one, nodes_tear_down)
 {
-    (void)state;
     assert_true(world_step_wall_clock(world(), world_wall_clock_ns(world()) + HOUR));
     assert_int_equal(outage_ms(), 0);
     assert_true(world_step_wall_clock(world(), world_wall_clock_ns(world()) - HOUR));
@@ -287,9 +269,8 @@ static void test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage(void 
     assert_long_outage();
 }
 
-static void test_outage_lasts_until_all_its_epochs_are_committed(void **state)
+TEST(test_outage_lasts_until_all_its_epochs_are_committed, set_up_one, nodes_tear_down)
 {
-    (void)state;
     struct fake_disk *disk = &nodes->node[1].fake.disk;
     disk->dead_after = disk->completions;
     for (unsigned i = 0; i < 2; i++) {
@@ -307,9 +288,8 @@ static void test_outage_lasts_until_all_its_epochs_are_committed(void **state)
     assert_long_outage();
 }
 
-static void test_calls_have_bounds(void **state)
+TEST(test_calls_have_bounds, set_up_one, nodes_tear_down)
 {
-    (void)state;
     assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, ABI_OUTAGE_LIMIT_MS_MIN - 1, 0), -ABI_EINVAL);
     assert_int_equal(call(ABI_CALL_OUTAGE_LIMIT, ABI_OUTAGE_LIMIT_MS_MAX + 1, 0), -ABI_EINVAL);
     assert_int_equal(call(ABI_CALL_OUTAGE_EVENT, ABI_INFO_ADDRESS, 1), -ABI_EFAULT);
@@ -323,27 +303,7 @@ static void test_calls_have_bounds(void **state)
     assert_int_equal(call(ABI_CALL_OUTAGE_EVENT, ABI_CONSOLE_ADDRESS, 2), -ABI_EAGAIN);
 }
 
-#define ON_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
-#define ON_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        ON_THREE(test_idle_time_makes_no_epoch_and_no_outage),
-        ON_THREE(test_lost_quorum_of_an_idle_world_counts_from_its_loss),
-        ON_ONE(test_short_stall_drops_nothing),
-        ON_THREE(test_long_stall_holds_the_world_and_drops_stamped_frames),
-        ON_THREE(test_failover_at_the_end_of_a_stall_does_not_hide_it),
-        ON_ONE(test_paused_node_drops_the_frames_of_its_open_epoch),
-        ON_ONE(test_power_failure_repeats_no_stamped_frame),
-        ON_THREE(test_short_power_failure_is_within_the_limit),
-        ON_THREE(test_resumes_without_a_commit_do_not_end_an_outage),
-        ON_THREE(test_clocks_that_went_backwards_exceed_the_limit_once),
-        ON_THREE(test_one_right_clock_measures_a_power_failure),
-        ON_THREE(test_differing_clocks_make_no_outage_of_a_failover),
-        ON_ONE(test_owners_steps_of_the_clock_neither_make_nor_hide_an_outage),
-        ON_ONE(test_outage_lasts_until_all_its_epochs_are_committed),
-        ON_ONE(test_calls_have_bounds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

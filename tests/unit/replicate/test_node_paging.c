@@ -1,14 +1,9 @@
 /* Whole nodes whose pools are smaller than their world (docs/storage.md). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, FIRST = 1024, PAGES = 1500, FRAMES = 600, HOT = 20, READ_NS = 200000 };
 
@@ -80,9 +75,8 @@ static void save_all(void)
     settle();
 }
 
-static void test_smallest_pool_outlasts_a_failover_and_a_power_failure(void **state)
+TEST(test_smallest_pool_outlasts_a_failover_and_a_power_failure, set_up, nodes_tear_down)
 {
-    (void)state;
     start_all(POOL_FRAMES_MIN);
     count_to(1);
     nodes_power_cut(nodes_host(nodes));
@@ -96,9 +90,8 @@ static void test_smallest_pool_outlasts_a_failover_and_a_power_failure(void **st
     }
 }
 
-static void test_replay_of_more_pages_than_frames_makes_checkpoints(void **state)
+TEST(test_replay_of_more_pages_than_frames_makes_checkpoints, set_up, nodes_tear_down)
 {
-    (void)state;
     start_all(NODES_WORLD_BYTES / ABI_PAGE_BYTES);
     count_to(1);
     assert_true(cache_of(nodes_host(nodes)).unsaved > PAGES); /* it fits: no checkpoint */
@@ -106,9 +99,8 @@ static void test_replay_of_more_pages_than_frames_makes_checkpoints(void **state
     count_to(2);
 }
 
-static void test_world_that_fits_is_read_in_behind_its_start(void **state)
+TEST(test_world_that_fits_is_read_in_behind_its_start, set_up, nodes_tear_down)
 {
-    (void)state;
     start_all(FRAMES);
     count_to(1);
     start_all(PAGES + FRAMES);
@@ -157,9 +149,8 @@ static void restart_a_slow_follower(void)
     settle();
 }
 
-static void test_follower_reads_a_world_slowly_while_entries_arrive(void **state)
+TEST(test_follower_reads_a_world_slowly_while_entries_arrive, set_up, nodes_tear_down)
 {
-    (void)state;
     restart_a_slow_follower();
     (void)reading_percent(); /* the start's own pauses */
     assert_in_range(reading_percent(), 3, 5);
@@ -186,9 +177,9 @@ static unsigned hot_frames(const struct nodes_node *node)
     return count;
 }
 
-static void test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a_start(void **state)
+TEST(test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a_start, set_up,
+     nodes_tear_down)
 {
-    (void)state;
     start_all(FRAMES);
     count_to(1);
     assert_int_equal(hot_frames(a_follower()), 0);
@@ -212,9 +203,8 @@ static void sweep_last(void *context, void (*used)(void *, uint32_t, bool), void
     used(user, FIRST + PAGES - 1, true);
 }
 
-static void test_follower_reads_the_warm_pages_of_a_world_that_fits_first(void **state)
+TEST(test_follower_reads_the_warm_pages_of_a_world_that_fits_first, set_up, nodes_tear_down)
 {
-    (void)state;
     restart_a_slow_follower();
     nodes_host(nodes)->fake.machine.pages_sweep = sweep_last;
     for (unsigned turn = 0; slow_node->fake.frames[FIRST + PAGES - 1] == NULL; turn++) {
@@ -224,9 +214,8 @@ static void test_follower_reads_the_warm_pages_of_a_world_that_fits_first(void *
     assert_null(slow_node->fake.frames[FIRST + PAGES - 2]);
 }
 
-static void test_warm_list_with_bad_pages_or_length_does_no_harm(void **state)
+TEST(test_warm_list_with_bad_pages_or_length_does_no_harm, set_up, nodes_tear_down)
 {
-    (void)state;
     static const uint32_t pages[WARM_PAGES_MAX + 1] = {UINT32_MAX, NODES_WORLD_BYTES / 4096};
     start_all(FRAMES);
     const size_t lengths[] = {sizeof pages - sizeof *pages, sizeof pages, 3};
@@ -240,9 +229,8 @@ static void test_warm_list_with_bad_pages_or_length_does_no_harm(void **state)
     settle();
 }
 
-static void test_flipped_bit_in_a_saved_frame_restarts_nobody(void **state)
+TEST(test_flipped_bit_in_a_saved_frame_restarts_nobody, set_up, nodes_tear_down)
 {
-    (void)state;
     start_all(FRAMES);
     reach(FIRST, true)[0] = 1;
     settle();
@@ -254,9 +242,8 @@ static void test_flipped_bit_in_a_saved_frame_restarts_nobody(void **state)
     assert_int_equal(a_follower()->restarts, 0);
 }
 
-static void test_follower_with_too_few_frames_stands_aside_and_says_so(void **state)
+TEST(test_follower_with_too_few_frames_stands_aside_and_says_so, set_up, nodes_tear_down)
 {
-    (void)state;
     start_all(FRAMES);
     struct nodes_node *small = a_follower();
     restart_with(small, POOL_FRAMES_MIN - 1);
@@ -272,20 +259,7 @@ static void test_follower_with_too_few_frames_stands_aside_and_says_so(void **st
     assert_true(nodes_said(small, "give the node more memory"));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_smallest_pool_outlasts_a_failover_and_a_power_failure),
-        TEST(test_replay_of_more_pages_than_frames_makes_checkpoints),
-        TEST(test_world_that_fits_is_read_in_behind_its_start),
-        TEST(test_follower_reads_a_world_slowly_while_entries_arrive),
-        TEST(test_pages_that_the_leader_rereads_are_warm_on_followers_and_after_a_start),
-        TEST(test_follower_reads_the_warm_pages_of_a_world_that_fits_first),
-        TEST(test_warm_list_with_bad_pages_or_length_does_no_harm),
-        TEST(test_flipped_bit_in_a_saved_frame_restarts_nobody),
-        TEST(test_follower_with_too_few_frames_stands_aside_and_says_so),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

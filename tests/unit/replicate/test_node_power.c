@@ -1,14 +1,9 @@
 /* A node's first start and its end in order (node_set_first, node_leave), on whole nodes in virtual
  * time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { TURNS = 20000, FIRST_INCARNATION = 101 };
 
@@ -36,9 +31,8 @@ static void power_on_all(void)
     nodes_power_on_all();
 }
 
-static void test_node_first_start_of_blank_disks_is_a_cluster(void **state)
+TEST(test_node_first_start_of_blank_disks_is_a_cluster, set_up, nodes_tear_down)
 {
-    (void)state;
     for (unsigned number = 1; number <= nodes->count; number++) {
         blank(&nodes->node[number]);
     }
@@ -49,9 +43,8 @@ static void test_node_first_start_of_blank_disks_is_a_cluster(void **state)
 }
 
 /* Somebody has forgotten to choose it at once: no disk may start the cluster yet. */
-static void test_node_first_start_of_disks_that_were_never_admitted_is_a_cluster(void **state)
+TEST(test_node_first_start_of_disks_that_were_never_admitted_is_a_cluster, set_up, nodes_tear_down)
 {
-    (void)state;
     for (unsigned number = 1; number <= nodes->count; number++) {
         blank(&nodes->node[number]);
     }
@@ -66,9 +59,8 @@ static void test_node_first_start_of_disks_that_were_never_admitted_is_a_cluster
 }
 
 /* NO-AMNESIA: a disk that was lost is replaced, and somebody chooses the first start again. */
-static void test_node_first_start_in_a_cluster_that_has_begun_joins_as_a_stranger(void **state)
+TEST(test_node_first_start_in_a_cluster_that_has_begun_joins_as_a_stranger, set_up, nodes_tear_down)
 {
-    (void)state;
     power_on_all();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     struct nodes_node *lost = &nodes->node[2];
@@ -81,9 +73,8 @@ static void test_node_first_start_in_a_cluster_that_has_begun_joins_as_a_strange
     assert_int_not_equal(nodes_raft_id(lost), old_id);
 }
 
-static void test_node_first_start_leaves_a_disk_with_a_state_alone(void **state)
+TEST(test_node_first_start_leaves_a_disk_with_a_state_alone, set_up, nodes_tear_down)
 {
-    (void)state;
     power_on_all();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     uint64_t committed = nodes->committed;
@@ -97,9 +88,8 @@ static void test_node_first_start_leaves_a_disk_with_a_state_alone(void **state)
     assert_true(nodes_said(&nodes->node[1], "is not blank and stays as it is"));
 }
 
-static void test_node_leaving_host_gives_the_world_away_first(void **state)
+TEST(test_node_leaving_host_gives_the_world_away_first, set_up, nodes_tear_down)
 {
-    (void)state;
     power_on_all();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     struct nodes_node *host = nodes_host(nodes);
@@ -112,18 +102,16 @@ static void test_node_leaving_host_gives_the_world_away_first(void **state)
     assert_ptr_not_equal(nodes_host(nodes), host);
 }
 
-static void test_node_leaving_standby_may_go_at_once(void **state)
+TEST(test_node_leaving_standby_may_go_at_once, set_up, nodes_tear_down)
 {
-    (void)state;
     power_on_all();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     unsigned standby = nodes_host(nodes)->number % nodes->count + 1;
     assert_true(node_leave(nodes->node[standby].node));
 }
 
-static void test_node_leaving_host_that_nobody_can_follow_may_go(void **state)
+TEST(test_node_leaving_host_that_nobody_can_follow_may_go, set_up, nodes_tear_down)
 {
-    (void)state;
     power_on_all();
     assert_true(nodes_run(nodes, TURNS, nodes_whole));
     struct nodes_node *host = nodes_host(nodes);
@@ -138,15 +126,5 @@ static void test_node_leaving_host_that_nobody_can_follow_may_go(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_node_first_start_of_blank_disks_is_a_cluster),
-        TEST(test_node_first_start_of_disks_that_were_never_admitted_is_a_cluster),
-        TEST(test_node_first_start_in_a_cluster_that_has_begun_joins_as_a_stranger),
-        TEST(test_node_first_start_leaves_a_disk_with_a_state_alone),
-        TEST(test_node_leaving_host_gives_the_world_away_first),
-        TEST(test_node_leaving_standby_may_go_at_once),
-        TEST(test_node_leaving_host_that_nobody_can_follow_may_go),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

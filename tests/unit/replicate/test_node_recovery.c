@@ -1,17 +1,12 @@
 /* Wrong dates (replicate/node/node_wall_clock.h) and disks that refuse writes (disk/retry.h),
  * on whole nodes in virtual time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/management.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
+#include "tests/unit/support/test.h"
 
 #define SECOND_NS 1000000000ll
 #define DAY_NS (86400 * SECOND_NS)
@@ -160,18 +155,16 @@ static struct nodes_node *start_two(void)
     return &nodes->node[node_leader(nodes->node[1].node)];
 }
 
-static void test_late_first_boot_has_the_time_from_its_start(void **state)
+TEST(test_late_first_boot_has_the_time_from_its_start, set_up_off, nodes_tear_down)
 {
-    (void)state;
     (void)start_two();
     nodes_power_on(&nodes->node[3]);
     assert_true(nodes_run(nodes, TURNS, has_booted));
     assert_ahead(0);
 }
 
-static void test_first_boot_waits_for_the_time_of_a_majority(void **state)
+TEST(test_first_boot_waits_for_the_time_of_a_majority, set_up_off, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *leader = start_two();
     leader->fake.machine.wall_clock_ns = read_wrong_hardware;
     pass_ms(HARDWARE_READ_MS);
@@ -187,9 +180,8 @@ static void test_first_boot_waits_for_the_time_of_a_majority(void **state)
     assert_ahead(0);
 }
 
-static void test_first_boot_does_not_wait_for_nodes_without_a_clock(void **state)
+TEST(test_first_boot_does_not_wait_for_nodes_without_a_clock, set_up_off, nodes_tear_down)
 {
-    (void)state;
     for (unsigned number = 1; number <= nodes->count; number++) {
         nodes->node[number].fake.machine.wall_clock_ns = read_no_hardware;
     }
@@ -209,9 +201,8 @@ static void stop_links(unsigned number, bool stop)
     }
 }
 
-static void test_returning_node_has_the_clocks_of_its_leader_at_once(void **state)
+TEST(test_returning_node_has_the_clocks_of_its_leader_at_once, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *away = nodes_host(nodes);
     stop_links(away->number, true);
     pass_ms(2000);
@@ -227,9 +218,8 @@ static void test_returning_node_has_the_clocks_of_its_leader_at_once(void **stat
                 world_clock_ns(leader->node->world) + SECOND_NS);
 }
 
-static void test_wall_clock_refusal_outlasts_the_restart_of_every_node(void **state)
+TEST(test_wall_clock_refusal_outlasts_the_restart_of_every_node, set_up, nodes_tear_down)
 {
-    (void)state;
     server_answers(0);
     server_answers(DAY_NS);
     assert_true(nodes_said(nodes_host(nodes), "is refused"));
@@ -246,9 +236,8 @@ static void test_wall_clock_refusal_outlasts_the_restart_of_every_node(void **st
     assert_false(leader_says("status", "kind world-clock"));
 }
 
-static void test_wall_clock_refuses_the_first_answer_of_a_new_server(void **state)
+TEST(test_wall_clock_refuses_the_first_answer_of_a_new_server, set_up, nodes_tear_down)
 {
-    (void)state;
     request("time-server 192.0.2.1:123", "ok");
     server_answers(DAY_NS);
     assert_ahead(0);
@@ -256,9 +245,8 @@ static void test_wall_clock_refuses_the_first_answer_of_a_new_server(void **stat
     assert_ahead(DAY_NS);
 }
 
-static void test_wall_clock_counts_time_off_by_either_source(void **state)
+TEST(test_wall_clock_counts_time_off_by_either_source, set_up, nodes_tear_down)
 {
-    (void)state;
     server_answers(0);
     hardware_ahead_ns = DAY_NS;
     power_cycle();
@@ -268,9 +256,8 @@ static void test_wall_clock_counts_time_off_by_either_source(void **state)
     assert_ahead(2 * DAY_NS);
 }
 
-static void test_wall_clock_follows_the_hardware_only_for_a_suspend(void **state)
+TEST(test_wall_clock_follows_the_hardware_only_for_a_suspend, set_up, nodes_tear_down)
 {
-    (void)state;
     hardware_ahead_ns = DAY_NS;
     request("time-suspended 43200", "ok");
     pass_ms(HARDWARE_READ_MS);
@@ -280,9 +267,8 @@ static void test_wall_clock_follows_the_hardware_only_for_a_suspend(void **state
     assert_ahead(DAY_NS);
 }
 
-static void test_wall_clock_step_back_outlasts_failover_rewind_and_power_cut(void **state)
+TEST(test_wall_clock_step_back_outlasts_failover_rewind_and_power_cut, set_up, nodes_tear_down)
 {
-    (void)state;
     server_answers(DAY_NS);
     request("moments keep 1 future", "kept 1");
     server_answers(0);
@@ -311,9 +297,8 @@ static void refuse_writes(bool refuses)
     }
 }
 
-static void test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off(void **state)
+TEST(test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off, set_up, nodes_tear_down)
 {
-    (void)state;
     struct nodes_node *flaky = nodes_host(nodes);
     node_set_last_words(flaky->node, "its disk had refused a write, and accepts it now; restart 3");
     refuse_writes(true);
@@ -332,19 +317,5 @@ static void test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off(
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, nodes_tear_down)
-#define FIRST_BOOT(name) cmocka_unit_test_setup_teardown(name, set_up_off, nodes_tear_down)
-    const struct CMUnitTest tests[] = {
-        FIRST_BOOT(test_late_first_boot_has_the_time_from_its_start),
-        FIRST_BOOT(test_first_boot_waits_for_the_time_of_a_majority),
-        FIRST_BOOT(test_first_boot_does_not_wait_for_nodes_without_a_clock),
-        TEST(test_returning_node_has_the_clocks_of_its_leader_at_once),
-        TEST(test_wall_clock_refusal_outlasts_the_restart_of_every_node),
-        TEST(test_wall_clock_refuses_the_first_answer_of_a_new_server),
-        TEST(test_wall_clock_counts_time_off_by_either_source),
-        TEST(test_wall_clock_follows_the_hardware_only_for_a_suspend),
-        TEST(test_wall_clock_step_back_outlasts_failover_rewind_and_power_cut),
-        TEST(test_disk_retry_restarts_only_when_the_write_succeeds_and_backs_off),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

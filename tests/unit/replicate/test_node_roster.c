@@ -350,6 +350,9 @@ static void test_ready_waits_until_a_follower_has_caught_up(void **state)
     assert_in_range(nodes->committed - facts.committed, 0, GROUP_HOST_LAG_ENTRIES + 1);
 }
 
+#define WITH_ONE(test) cmocka_unit_test_setup_teardown(test, set_up_one, nodes_tear_down)
+#define WITH_THREE(test) cmocka_unit_test_setup_teardown(test, set_up_three, nodes_tear_down)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -51,15 +51,14 @@ static struct roster_disk *copies_of(const struct nodes_node *node)
     return (struct roster_disk *)(void *)(node->fake.disk.current + ROSTER_DISK_OFFSET);
 }
 
-static void test_disk_is_unchanged_without_a_roster(void **state)
+TEST(test_disk_is_unchanged_without_a_roster, set_up_one, nodes_tear_down)
 {
-    (void)state;
     make_checkpoint(leader());
     assert_false(disk_has_roster(store_superblock(leader()->node->store)));
     assert_true(sodium_is_zero((const uint8_t *)copies_of(leader()), sizeof(struct roster_disk)));
 }
 
-static void test_first_roster_survives_a_failure_at_each_write(void **state)
+TEST(test_first_roster_survives_a_failure_at_each_write, set_up_one, nodes_tear_down)
 {
     static const size_t sizes[] = {0, 64, ROSTER_BYTES};
     for (unsigned write = 0; write < FIRST_ADOPTION_WRITES; write++) {
@@ -71,9 +70,8 @@ static void test_first_roster_survives_a_failure_at_each_write(void **state)
     }
 }
 
-static void test_later_roster_survives_a_torn_write_beside_a_damaged_copy(void **state)
+TEST(test_later_roster_survives_a_torn_write_beside_a_damaged_copy, set_up_one, nodes_tear_down)
 {
-    (void)state;
     commit();
     for (unsigned copy = 0; copy < DISK_ROSTER_COPIES; copy++) {
         for (unsigned write = 0; write < DISK_ROSTER_COPIES; write++) {
@@ -84,10 +82,9 @@ static void test_later_roster_survives_a_torn_write_beside_a_damaged_copy(void *
     }
 }
 
-static void test_bad_copy_is_repaired_at_the_start(void **state)
+TEST(test_bad_copy_is_repaired_at_the_start, set_up_one, nodes_tear_down)
 {
     struct nodes_node *node = leader();
-    (void)state;
     add_key();
     commit();
     make_checkpoint(node);
@@ -111,19 +108,17 @@ static void lose_both_copies(struct nodes_node *node)
     ASSERT_HAS(ask(node, "status"), "disk state corrupt reason neither copy of the roster");
 }
 
-static void test_lost_roster_is_rebuilt_by_the_others(void **state)
+TEST(test_lost_roster_is_rebuilt_by_the_others, set_up_three, nodes_tear_down)
 {
     struct nodes_node *node = follower(0);
-    (void)state;
     lose_both_copies(node);
     assert_progress();
     assert_int_equal(generation_of(node), 1);
 }
 
-static void test_lost_roster_of_a_sole_voter_comes_from_the_boot_module(void **state)
+TEST(test_lost_roster_of_a_sole_voter_comes_from_the_boot_module, set_up_one, nodes_tear_down)
 {
     struct nodes_node *node = leader();
-    (void)state;
     add_key();
     lose_both_copies(node);
     install(node, 1);
@@ -131,12 +126,11 @@ static void test_lost_roster_of_a_sole_voter_comes_from_the_boot_module(void **s
     assert_progress();
 }
 
-static void test_forged_or_foreign_copy_is_ignored(void **state)
+TEST(test_forged_or_foreign_copy_is_ignored, set_up_one, nodes_tear_down)
 {
     static struct seal_keys other;
     struct nodes_node *node = leader();
     const struct identity forger = identity_of(50);
-    (void)state;
     memcpy(draft.head.admins[0].key, forger.public_key, sizeof forger.public_key);
     sign(9, &forger);
     seal_keys_derive(&other, (const uint8_t[SEAL_KEY_BYTES]){8}, node->boot.cluster_id);
@@ -148,10 +142,9 @@ static void test_forged_or_foreign_copy_is_ignored(void **state)
     assert_progress();
 }
 
-static void test_disk_overrules_an_older_boot_module(void **state)
+TEST(test_disk_overrules_an_older_boot_module, set_up_one, nodes_tear_down)
 {
     struct nodes_node *node = leader();
-    (void)state;
     commit();
     install(node, 1);
     commit();
@@ -159,10 +152,9 @@ static void test_disk_overrules_an_older_boot_module(void **state)
     assert_int_equal(generation_of(node), 2);
 }
 
-static void test_foreign_disk_gets_no_roster(void **state)
+TEST(test_foreign_disk_gets_no_roster, set_up_three, nodes_tear_down)
 {
     struct nodes_node *node = follower(0);
-    (void)state;
     commit();
     nodes_power_cut(node);
     memcpy(node->fake.disk.current, leader()->fake.disk.current, DISK_LOG_OFFSET);
@@ -174,11 +166,10 @@ static void test_foreign_disk_gets_no_roster(void **state)
     assert_false(fake_machine_has_failed(&node->fake));
 }
 
-static void test_first_start_founds_no_cluster_after_a_roster(void **state)
+TEST(test_first_start_founds_no_cluster_after_a_roster, set_up_three, nodes_tear_down)
 {
     static const struct boot_first first = {.incarnations = {101, 102, 103}};
     struct nodes_node *node = follower(0);
-    (void)state;
     commit();
     nodes_power_cut(node);
     erase(node);
@@ -190,17 +181,5 @@ static void test_first_start_founds_no_cluster_after_a_roster(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        WITH_ONE(test_disk_is_unchanged_without_a_roster),
-        WITH_ONE(test_first_roster_survives_a_failure_at_each_write),
-        WITH_ONE(test_later_roster_survives_a_torn_write_beside_a_damaged_copy),
-        WITH_ONE(test_bad_copy_is_repaired_at_the_start),
-        WITH_THREE(test_lost_roster_is_rebuilt_by_the_others),
-        WITH_ONE(test_lost_roster_of_a_sole_voter_comes_from_the_boot_module),
-        WITH_ONE(test_forged_or_foreign_copy_is_ignored),
-        WITH_ONE(test_disk_overrules_an_older_boot_module),
-        WITH_THREE(test_foreign_disk_gets_no_roster),
-        WITH_THREE(test_first_start_founds_no_cluster_after_a_roster),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* What the self-check makes of facts and measurements. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cluster-sim/command/install/check/measurements.h"
 #include "replicate/selfcheck/hardware.h"
+#include "tests/unit/support/test.h"
 
 static struct selfcheck_report report;
 static struct selfcheck_hardware machine;
@@ -67,15 +62,13 @@ static enum selfcheck_result last_result(void)
     return report.lines[report.count - 1].result;
 }
 
-static void test_selfcheck_spare_device_without_a_driver_is_only_listed(void **state)
+TEST(test_selfcheck_spare_device_without_a_driver_is_only_listed, set_up)
 {
-    (void)state;
     assert_judged("fit", "info|nic|10ec:8168: no driver");
 }
 
-static void test_selfcheck_each_defect_makes_the_machine_unfit(void **state)
+TEST(test_selfcheck_each_defect_makes_the_machine_unfit, set_up)
 {
-    (void)state;
     machine.missing_features = "smap";
     assert_judged("unfit", "fail|processor|P lacks smap");
     machine.ram_bytes = 256 << 20;
@@ -96,9 +89,8 @@ static void test_selfcheck_each_defect_makes_the_machine_unfit(void **state)
     assert_judged("unfit", "fail|disk-health|disk 1: worn");
 }
 
-static void test_selfcheck_each_limitation_is_a_warning(void **state)
+TEST(test_selfcheck_each_limitation_is_a_warning, set_up)
 {
-    (void)state;
     machine.has_meltdown = true;
     assert_judged("warnings", "warning|meltdown");
     machine.is_apic_addressable = false;
@@ -113,9 +105,8 @@ static void test_selfcheck_each_limitation_is_a_warning(void **state)
     assert_judged("warnings", "8086:9a0b: Intel VMD");
 }
 
-static void test_selfcheck_what_is_unknown_does_not_pass(void **state)
+TEST(test_selfcheck_what_is_unknown_does_not_pass, set_up)
 {
-    (void)state;
     machine.is_meltdown_hidden = true;
     assert_judged("fit as far as tested", "not tested|meltdown");
     machine.devices[0].interrupts = SELFCHECK_UNUSED;
@@ -124,17 +115,15 @@ static void test_selfcheck_what_is_unknown_does_not_pass(void **state)
     assert_judged("fit as far as tested", "not tested|disk-health");
 }
 
-static void test_selfcheck_names_lose_serials_and_control_characters(void **state)
+TEST(test_selfcheck_names_lose_serials_and_control_characters, set_up)
 {
-    (void)state;
     strcpy(machine.disks[0].model, "SSD S3CRET");
     machine.board = "a\033[2J\n|\x9b%s";
     assert_judged("fit", "info|board|a?[2J???%s||");
 }
 
-static void test_selfcheck_largest_machine_fits_the_report(void **state)
+TEST(test_selfcheck_largest_machine_fits_the_report, set_up)
 {
-    (void)state;
     machine.features = UINT64_MAX;
     machine.other_id_count = SELFCHECK_OTHER_IDS_MAX;
     while (machine.device_count < SELFCHECK_DEVICES_MAX) {
@@ -146,18 +135,16 @@ static void test_selfcheck_largest_machine_fits_the_report(void **state)
     assert_judged("fit", "pass|link");
 }
 
-static void test_selfcheck_overflowing_report_fails(void **state)
+TEST(test_selfcheck_overflowing_report_fails, set_up)
 {
-    (void)state;
     for (unsigned i = 0; i <= SELFCHECK_LINES_MAX; i++) {
         assert_true(selfcheck_decode(&report, "line pass|a|b||\nok\n"));
     }
     assert_string_equal(selfcheck_verdict(&report, true), "unfit");
 }
 
-static void test_selfcheck_malformed_lines_are_refused(void **state)
+TEST(test_selfcheck_malformed_lines_are_refused, set_up)
 {
-    (void)state;
     assert_false(selfcheck_decode(&report, "line fine|a|b||"));
     assert_false(selfcheck_decode(&report, "line pass|a|b\n||"));
     assert_false(selfcheck_decode(&report, "line pass|a name that is far too long|b||"));
@@ -173,9 +160,8 @@ static enum selfcheck_result drift(int64_t ppm, uint64_t round_trip_us)
     return last_result();
 }
 
-static void test_selfcheck_drift_is_judged_only_beyond_its_error(void **state)
+TEST(test_selfcheck_drift_is_judged_only_beyond_its_error, set_up)
 {
-    (void)state;
     assert_int_equal(drift(-800, 100), SELFCHECK_PASS);
     assert_string_equal(report.lines[0].finding, "-800 ppm, +/- 100, against the workstation");
     assert_int_equal(drift(0, 2000), SELFCHECK_NOT_TESTED);
@@ -185,9 +171,8 @@ static void test_selfcheck_drift_is_judged_only_beyond_its_error(void **state)
     assert_int_equal(drift(-2000000, 100), SELFCHECK_FAIL);
 }
 
-static void test_selfcheck_long_stall_fails_only_a_physical_machine(void **state)
+TEST(test_selfcheck_long_stall_fails_only_a_physical_machine, set_up)
 {
-    (void)state;
     selfcheck_judge_stall(&report, 9999, 1, false);
     assert_int_equal(last_result(), SELFCHECK_PASS);
     selfcheck_judge_stall(&report, 60000, 1, true);
@@ -196,18 +181,16 @@ static void test_selfcheck_long_stall_fails_only_a_physical_machine(void **state
     assert_int_equal(last_result(), SELFCHECK_FAIL);
 }
 
-static void test_selfcheck_second_mac_fails_only_if_the_first_works(void **state)
+TEST(test_selfcheck_second_mac_fails_only_if_the_first_works, set_up)
 {
-    (void)state;
     selfcheck_judge_second_mac(&report, false, false);
     assert_int_equal(last_result(), SELFCHECK_NOT_TESTED);
     selfcheck_judge_second_mac(&report, true, false);
     assert_int_equal(last_result(), SELFCHECK_FAIL);
 }
 
-static void test_selfcheck_flushes_are_judged_by_median_and_longest(void **state)
+TEST(test_selfcheck_flushes_are_judged_by_median_and_longest, set_up)
 {
-    (void)state;
     selfcheck_judge_flushes(&report, 1, (uint64_t[]){9, 50000, 7}, 3);
     assert_int_equal(last_result(), SELFCHECK_PASS);
     selfcheck_judge_flushes(&report, 1, (uint64_t[]){1000000, 9, 7}, 3);
@@ -220,19 +203,5 @@ static void test_selfcheck_flushes_are_judged_by_median_and_longest(void **state
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_selfcheck_spare_device_without_a_driver_is_only_listed, set_up),
-        cmocka_unit_test_setup(test_selfcheck_each_defect_makes_the_machine_unfit, set_up),
-        cmocka_unit_test_setup(test_selfcheck_each_limitation_is_a_warning, set_up),
-        cmocka_unit_test_setup(test_selfcheck_what_is_unknown_does_not_pass, set_up),
-        cmocka_unit_test_setup(test_selfcheck_names_lose_serials_and_control_characters, set_up),
-        cmocka_unit_test_setup(test_selfcheck_largest_machine_fits_the_report, set_up),
-        cmocka_unit_test_setup(test_selfcheck_overflowing_report_fails, set_up),
-        cmocka_unit_test_setup(test_selfcheck_malformed_lines_are_refused, set_up),
-        cmocka_unit_test_setup(test_selfcheck_drift_is_judged_only_beyond_its_error, set_up),
-        cmocka_unit_test_setup(test_selfcheck_long_stall_fails_only_a_physical_machine, set_up),
-        cmocka_unit_test_setup(test_selfcheck_second_mac_fails_only_if_the_first_works, set_up),
-        cmocka_unit_test_setup(test_selfcheck_flushes_are_judged_by_median_and_longest, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

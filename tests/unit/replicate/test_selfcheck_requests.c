@@ -1,14 +1,9 @@
 /* The self-check's requests, on a disk of which only the scratch area may be touched. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "replicate/selfcheck/requests.h"
+#include "tests/unit/support/test.h"
 
 static struct selfcheck check;
 static struct installer installer;
@@ -77,9 +72,8 @@ static void write_blocks(unsigned count)
     }
 }
 
-static void test_selfcheck_unacknowledged_block_may_be_old_new_or_torn(void **state)
+TEST(test_selfcheck_unacknowledged_block_may_be_old_new_or_torn, set_up)
 {
-    (void)state;
     write_blocks(300);
     assert_reply("check lost 7 300", "value 0\n");
     assert_reply("check lost 7 299", "value 0\n");
@@ -87,9 +81,8 @@ static void test_selfcheck_unacknowledged_block_may_be_old_new_or_torn(void **st
     assert_reply("check lost 7 300", "value 0\n");
 }
 
-static void test_selfcheck_stale_or_damaged_blocks_are_lost(void **state)
+TEST(test_selfcheck_stale_or_damaged_blocks_are_lost, set_up)
 {
-    (void)state;
     write_blocks(300);
     assert_reply("check lost 7 301", "value 1\n");
     assert_reply("check lost 8 300", "value 255\n");
@@ -97,9 +90,8 @@ static void test_selfcheck_stale_or_damaged_blocks_are_lost(void **state)
     assert_reply("check lost 7 300", "value 1\n");
 }
 
-static void test_selfcheck_cleaning_zeroes_only_test_sectors(void **state)
+TEST(test_selfcheck_cleaning_zeroes_only_test_sectors, set_up)
 {
-    (void)state;
     write_blocks(255);
     assert_reply("check unused", "value 1\n");
     area[sizeof area - 1] = expected[sizeof area - 1] = 1;
@@ -108,9 +100,8 @@ static void test_selfcheck_cleaning_zeroes_only_test_sectors(void **state)
     assert_memory_equal(area, expected, sizeof area);
 }
 
-static void test_selfcheck_writes_only_to_the_disk_of_its_connection(void **state)
+TEST(test_selfcheck_writes_only_to_the_disk_of_its_connection, set_up)
 {
-    (void)state;
     installer.connection = 2;
     assert_reply("check write 7 0", "error STALE");
     installer.connection = 1;
@@ -121,9 +112,8 @@ static void test_selfcheck_writes_only_to_the_disk_of_its_connection(void **stat
     assert_int_equal(area[0], 0);
 }
 
-static void test_selfcheck_disk_errors_are_reported(void **state)
+TEST(test_selfcheck_disk_errors_are_reported, set_up)
 {
-    (void)state;
     disk_status = STATUS_IO_ERROR;
     assert_reply("check unused", "error IO_ERROR");
     assert_reply("check write 7 0", "error IO_ERROR");
@@ -131,15 +121,13 @@ static void test_selfcheck_disk_errors_are_reported(void **state)
     assert_reply("check clean", "error IO_ERROR");
 }
 
-static void test_selfcheck_finds_the_longest_stall(void **state)
+TEST(test_selfcheck_finds_the_longest_stall, set_up)
 {
-    (void)state;
     assert_reply("check stall", "value 7000\n");
 }
 
-static void test_selfcheck_malformed_requests_are_refused(void **state)
+TEST(test_selfcheck_malformed_requests_are_refused, set_up)
 {
-    (void)state;
     assert_reply("check report", "value 1\n");
     assert_reply("check line 0", "line fail|a|b|c|\nok\n");
     assert_reply("check line 1", "error NOT_FOUND");
@@ -152,14 +140,5 @@ static void test_selfcheck_malformed_requests_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_selfcheck_unacknowledged_block_may_be_old_new_or_torn, set_up),
-        cmocka_unit_test_setup(test_selfcheck_stale_or_damaged_blocks_are_lost, set_up),
-        cmocka_unit_test_setup(test_selfcheck_cleaning_zeroes_only_test_sectors, set_up),
-        cmocka_unit_test_setup(test_selfcheck_writes_only_to_the_disk_of_its_connection, set_up),
-        cmocka_unit_test_setup(test_selfcheck_disk_errors_are_reported, set_up),
-        cmocka_unit_test_setup(test_selfcheck_finds_the_longest_stall, set_up),
-        cmocka_unit_test_setup(test_selfcheck_malformed_requests_are_refused, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

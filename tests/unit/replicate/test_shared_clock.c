@@ -1,14 +1,9 @@
 /* Another core reads the world's clocks while core 0 adjusts them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "replicate/world/shared_clock.h"
+#include "tests/unit/support/test.h"
 
 static struct world_clock shared = {.at_ns = 100, .world_ns = 1000, .wall_ns = 5000};
 static _Atomic unsigned sequence;
@@ -44,17 +39,15 @@ static void assert_unreadable(void)
     assert_int_equal(reading(true), 0);
 }
 
-static void test_shared_clock_reading_during_a_change_is_repeated(void **state)
+TEST(test_shared_clock_reading_during_a_change_is_repeated)
 {
-    (void)state;
     meanwhile = assert_unreadable;
     adjust();
     assert_int_equal(reading(true), 5007);
 }
 
-static void test_shared_clock_reading_around_a_change_is_repeated(void **state)
+TEST(test_shared_clock_reading_around_a_change_is_repeated)
 {
-    (void)state;
     meanwhile = adjust;
     assert_unreadable();
     assert_int_equal(reading(false), 1007);
@@ -62,9 +55,5 @@ static void test_shared_clock_reading_around_a_change_is_repeated(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_shared_clock_reading_during_a_change_is_repeated),
-        cmocka_unit_test(test_shared_clock_reading_around_a_change_is_repeated),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,22 +1,16 @@
 /* replicate/store/store.h: what a checkpoint holds, whatever fails meanwhile; its time and its room. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
+#include "tests/unit/support/test.h"
 
 /* -- checkpoints -- */
 
-static void test_checkpoint_comes_back_after_power_cut(void **state)
+TEST(test_checkpoint_comes_back_after_power_cut, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < PAGES; page += 3) {
         bench_write_page(bench, page, page + 1);
     }
@@ -34,9 +28,8 @@ static void test_checkpoint_comes_back_after_power_cut(void **state)
     store_check(bench->store);
 }
 
-static void test_checkpoint_writes_only_what_changed(void **state)
+TEST(test_checkpoint_writes_only_what_changed, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < PAGES; page++) {
         bench_write_page(bench, page, 1);
     }
@@ -55,9 +48,8 @@ static void test_checkpoint_writes_only_what_changed(void **state)
 }
 
 /* A word of the page makes its hash forget what stands before it (replicate/world/page_check.h). */
-static void test_checkpoint_has_a_change_that_the_hash_does_not_tell(void **state)
+TEST(test_checkpoint_has_a_change_that_the_hash_does_not_tell, store_set_up, store_tear_down)
 {
-    (void)state;
     const uint64_t blinding = 0xc2b2ae3d27d4eb4full;
     assert_int_equal(image_write(bench->image, 5 * PAGE + 512, &blinding, sizeof blinding),
                      STATUS_OK);
@@ -74,9 +66,8 @@ static void test_checkpoint_has_a_change_that_the_hash_does_not_tell(void **stat
     assert_int_equal(bench_value_of(bench, 5), 2);
 }
 
-static void test_checkpoint_without_change_is_durable_too(void **state)
+TEST(test_checkpoint_without_change_is_durable_too, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
@@ -87,9 +78,8 @@ static void test_checkpoint_without_change_is_durable_too(void **state)
     bench_assert_filled(bench);
 }
 
-static void test_checkpoint_of_emptied_image_has_no_map(void **state)
+TEST(test_checkpoint_of_emptied_image_has_no_map, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
@@ -103,9 +93,8 @@ static void test_checkpoint_of_emptied_image_has_no_map(void **state)
     assert_int_equal(image_present_pages(bench->image), 0);
 }
 
-static void test_checkpoint_holds_the_content_of_its_beginning(void **state)
+TEST(test_checkpoint_holds_the_content_of_its_beginning, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < PAGES; page++) {
         bench_write_page(bench, page, 1000 + page);
     }
@@ -128,9 +117,8 @@ static void test_checkpoint_holds_the_content_of_its_beginning(void **state)
     }
 }
 
-static void test_checkpoint_begin_while_one_is_under_way_is_busy(void **state)
+TEST(test_checkpoint_begin_while_one_is_under_way_is_busy, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
@@ -142,9 +130,8 @@ static void test_checkpoint_begin_while_one_is_under_way_is_busy(void **state)
     assert_int_equal(store_checkpoint_step(bench->store), STATUS_EMPTY);
 }
 
-static void test_checkpoint_of_flipped_memory_is_corrupt(void **state)
+TEST(test_checkpoint_of_flipped_memory_is_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench->fake.frames[5][2000] ^= 1;
@@ -155,9 +142,8 @@ static void test_checkpoint_of_flipped_memory_is_corrupt(void **state)
     bench_make_checkpoint(bench);
 }
 
-static void test_checkpoint_write_error_leaves_the_old_one(void **state)
+TEST(test_checkpoint_write_error_leaves_the_old_one, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
@@ -178,9 +164,8 @@ static void test_checkpoint_write_error_leaves_the_old_one(void **state)
 
 /* Whatever fails, the disk holds one checkpoint or the other, and the store never writes into
  * either's slots. */
-static void test_checkpoint_error_at_each_request_never_tears(void **state)
+TEST(test_checkpoint_error_at_each_request_never_tears, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
@@ -234,9 +219,8 @@ static void assert_next_checkpoint_holds(struct bench *large)
     bench_destroy(large);
 }
 
-static void test_checkpoint_copies_overflow_ends_it_full(void **state)
+TEST(test_checkpoint_copies_overflow_ends_it_full, store_set_up, store_tear_down)
 {
-    (void)state;
     struct bench *large = create_overflowed();
     assert_int_equal(store_checkpoint_step(large->store), STATUS_FULL);
     assert_false(store_checkpointing(large->store));
@@ -248,10 +232,9 @@ static void test_checkpoint_copies_overflow_ends_it_full(void **state)
 
 /* RING: with all copies taken, a page that was not written yet and became zero may change again
  * before the next step ends the checkpoint. */
-static void
-test_checkpoint_page_that_becomes_zero_and_changes_after_an_overflow_is_survived(void **state)
+TEST(test_checkpoint_page_that_becomes_zero_and_changes_after_an_overflow_is_survived, store_set_up,
+     store_tear_down)
 {
-    (void)state;
     struct bench *large = create_overflowed();
     bench_write_page(large, large->pages - 1, 3);
     bench_close_epoch(large);
@@ -262,9 +245,8 @@ test_checkpoint_page_that_becomes_zero_and_changes_after_an_overflow_is_survived
 /* -- power cuts -- */
 
 /* Cut at every completion of a checkpoint: the old or the new one opens, whole. */
-static void test_checkpoint_power_cut_at_each_request_never_tears(void **state)
+TEST(test_checkpoint_power_cut_at_each_request_never_tears, store_set_up, store_tear_down)
 {
-    (void)state;
     uint64_t random = test_seed(__func__, 99);
     bench->fake.seed = random;
     unsigned olds = 0, news = 0;
@@ -328,9 +310,9 @@ static uint64_t checkpoint_ns(bool hurry)
     return bench->fake.now_ns - began_ns;
 }
 
-static void test_store_checkpoint_in_a_hurry_takes_half_the_time_of_one_that_is_not(void **state)
+TEST(test_store_checkpoint_in_a_hurry_takes_half_the_time_of_one_that_is_not, store_set_up,
+     store_tear_down)
 {
-    (void)state;
     uint64_t calm_ns = checkpoint_ns(false);
     assert_true(checkpoint_ns(true) * 2 <= calm_ns);
 }
@@ -353,9 +335,8 @@ static unsigned steps_until_first_write(void)
     return steps;
 }
 
-static void test_store_checkpoint_step_is_bounded_by_time(void **state)
+TEST(test_store_checkpoint_step_is_bounded_by_time, store_set_up, store_tear_down)
 {
-    (void)state;
     draw = bench->fake.machine.entropy;
     assert_int_equal(steps_until_first_write(), 1);
     bench->fake.machine.entropy = draw_slowly;
@@ -382,9 +363,8 @@ static void run_full_rewrites(struct bench *b, unsigned rounds)
     bench_assert_filled(b);
 }
 
-static void test_smallest_disk_takes_the_whole_world_again_and_again(void **state)
+TEST(test_smallest_disk_takes_the_whole_world_again_and_again, store_set_up, store_tear_down)
 {
-    (void)state;
     uint32_t pages = 16 * 256;
     struct bench *tight = bench_create(3, pages, disk_bytes_min((uint64_t)pages * PAGE));
     assert_int_equal(store_adopt(tight->store, INCARNATION), STATUS_OK);
@@ -392,9 +372,8 @@ static void test_smallest_disk_takes_the_whole_world_again_and_again(void **stat
     bench_destroy(tight);
 }
 
-static void test_smallest_disk_of_the_usual_world_takes_it_again(void **state)
+TEST(test_smallest_disk_of_the_usual_world_takes_it_again, store_set_up, store_tear_down)
 {
-    (void)state;
     uint32_t pages = 64 * 256;
     struct bench *tight = bench_create(3, pages, disk_bytes_min((uint64_t)pages * PAGE));
     assert_int_equal(store_adopt(tight->store, INCARNATION), STATUS_OK);
@@ -402,9 +381,8 @@ static void test_smallest_disk_of_the_usual_world_takes_it_again(void **state)
     bench_destroy(tight);
 }
 
-static void test_pin_keeps_slots_until_no_space_and_unpin_frees_them(void **state)
+TEST(test_pin_keeps_slots_until_no_space_and_unpin_frees_them, store_set_up, store_tear_down)
 {
-    (void)state;
     uint32_t pages = 26 * 256;
     struct bench *tight = bench_create(3, pages, disk_bytes_min((uint64_t)pages * PAGE));
     assert_int_equal(store_adopt(tight->store, INCARNATION), STATUS_OK);
@@ -434,29 +412,7 @@ static void test_pin_keeps_slots_until_no_space_and_unpin_frees_them(void **stat
     bench_destroy(tight);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_set_up, store_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_checkpoint_comes_back_after_power_cut),
-        TEST(test_checkpoint_writes_only_what_changed),
-        TEST(test_checkpoint_has_a_change_that_the_hash_does_not_tell),
-        TEST(test_checkpoint_without_change_is_durable_too),
-        TEST(test_checkpoint_of_emptied_image_has_no_map),
-        TEST(test_checkpoint_holds_the_content_of_its_beginning),
-        TEST(test_checkpoint_begin_while_one_is_under_way_is_busy),
-        TEST(test_checkpoint_of_flipped_memory_is_corrupt),
-        TEST(test_checkpoint_write_error_leaves_the_old_one),
-        TEST(test_checkpoint_error_at_each_request_never_tears),
-        TEST(test_checkpoint_copies_overflow_ends_it_full),
-        TEST(test_checkpoint_page_that_becomes_zero_and_changes_after_an_overflow_is_survived),
-        TEST(test_checkpoint_power_cut_at_each_request_never_tears),
-        TEST(test_smallest_disk_takes_the_whole_world_again_and_again),
-        TEST(test_smallest_disk_of_the_usual_world_takes_it_again),
-        TEST(test_store_checkpoint_in_a_hurry_takes_half_the_time_of_one_that_is_not),
-        TEST(test_pin_keeps_slots_until_no_space_and_unpin_frees_them),
-        TEST(test_store_checkpoint_step_is_bounded_by_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

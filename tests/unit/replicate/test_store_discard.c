@@ -1,14 +1,9 @@
 /* Discards of free slots (replicate/store/store_discard.h), on a disk that zeroes them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/store_private.h"
 #include "tests/unit/support/store_past.h"
+#include "tests/unit/support/test.h"
 
 enum { COUNT = 2000, MS = 1000000, SLACK = 100 /* maps, ledger, and short runs */ };
 
@@ -105,9 +100,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void test_discard_waits_a_period_and_pauses_after_a_slow_request(void **state)
+TEST(test_discard_waits_a_period_and_pauses_after_a_slow_request, set_up, tear_down)
 {
-    (void)state;
     rewrite(2);
     const uint64_t freed_ns = bench->fake.now_ns;
     assert_true(await_request());
@@ -118,9 +112,8 @@ static void test_discard_waits_a_period_and_pauses_after_a_slow_request(void **s
     assert_in_range(sweep(), COUNT, COUNT + SLACK);
 }
 
-static void test_discard_spares_restore_points_and_the_pin(void **state)
+TEST(test_discard_spares_restore_points_and_the_pin, set_up, tear_down)
 {
-    (void)state;
     struct moment_list list;
     moment_list_clear(&list);
     const uint32_t number = past_keep(bench, &list);
@@ -133,9 +126,8 @@ static void test_discard_spares_restore_points_and_the_pin(void **state)
     assert_int_equal(past_read(bench, number), STATUS_OK);
 }
 
-static void test_discard_leaves_a_reserve_that_the_next_checkpoint_uses(void **state)
+TEST(test_discard_leaves_a_reserve_that_the_next_checkpoint_uses, set_up, tear_down)
 {
-    (void)state;
     set_reserve(SLOTS_PER_REGION);
     rewrite(2);
     const uint32_t allocated = sweep();
@@ -146,9 +138,8 @@ static void test_discard_leaves_a_reserve_that_the_next_checkpoint_uses(void **s
     assert_int_equal(sweep(), allocated);
 }
 
-static void test_discard_under_way_delays_a_write_to_its_slots(void **state)
+TEST(test_discard_under_way_delays_a_write_to_its_slots, set_up, tear_down)
 {
-    (void)state;
     rewrite(2);
     assert_true(await_request());
     bench_write_pages(bench, 0, 10, 1, 3);
@@ -161,9 +152,8 @@ static void test_discard_under_way_delays_a_write_to_its_slots(void **state)
     assert_int_equal(bench_run_checkpoint(bench), STATUS_EMPTY);
 }
 
-static void test_discard_continues_after_a_restart_but_skips_the_unused_end(void **state)
+TEST(test_discard_continues_after_a_restart_but_skips_the_unused_end, set_up, tear_down)
 {
-    (void)state;
     rewrite(2);
     bench_make_checkpoint(bench); /* its bitmap has the slots as free */
     reboot();
@@ -171,9 +161,8 @@ static void test_discard_continues_after_a_restart_but_skips_the_unused_end(void
     assert_in_range(requests, 1, 128 / 8 + 2);
 }
 
-static void test_discard_waits_for_a_commit_if_the_superblocks_differ(void **state)
+TEST(test_discard_waits_for_a_commit_if_the_superblocks_differ, set_up, tear_down)
 {
-    (void)state;
     uint8_t older[DISK_BLOCK_BYTES];
     memcpy(older, bench->fake.disk.durable, sizeof older);
     rewrite(2);
@@ -185,9 +174,8 @@ static void test_discard_waits_for_a_commit_if_the_superblocks_differ(void **sta
     assert_in_range(sweep(), COUNT, COUNT + SLACK);
 }
 
-static void test_discard_follows_a_surveys_commit_and_ends_if_the_disk_refuses(void **state)
+TEST(test_discard_follows_a_surveys_commit_and_ends_if_the_disk_refuses, set_up, tear_down)
 {
-    (void)state;
     survey_begin(bench->store);
     bench_settle(bench);
     assert_false(await_request());
@@ -200,18 +188,7 @@ static void test_discard_follows_a_surveys_commit_and_ends_if_the_disk_refuses(v
     rewrite(2);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_discard_waits_a_period_and_pauses_after_a_slow_request),
-        TEST(test_discard_spares_restore_points_and_the_pin),
-        TEST(test_discard_leaves_a_reserve_that_the_next_checkpoint_uses),
-        TEST(test_discard_under_way_delays_a_write_to_its_slots),
-        TEST(test_discard_continues_after_a_restart_but_skips_the_unused_end),
-        TEST(test_discard_waits_for_a_commit_if_the_superblocks_differ),
-        TEST(test_discard_follows_a_surveys_commit_and_ends_if_the_disk_refuses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -5,18 +5,13 @@
  *
  * EIDOLON_TEST_LIVES: how many seeds are tried. EIDOLON_TEST_LOG shows the operations. */
 /* Set: slow. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/store_repair.h"
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
+#include "tests/unit/support/test.h"
 
 enum { PLACES = 260, OPERATIONS = 120, EPOCHS = OPERATIONS + 2, LIVES = 4, GROWTHS = 4 };
 
@@ -485,9 +480,8 @@ static void live(uint64_t seed)
     }
 }
 
-static void test_store_under_random_operations_keeps_every_image(void **state)
+TEST(test_store_under_random_operations_keeps_every_image)
 {
-    (void)state;
     const char *wanted = getenv("EIDOLON_TEST_LIVES");
     const uint64_t lives = wanted != NULL ? strtoull(wanted, NULL, 0) : LIVES;
     const uint64_t first = test_seed(__func__, 1);
@@ -503,8 +497,5 @@ static void test_store_under_random_operations_keeps_every_image(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_store_under_random_operations_keeps_every_image),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,48 +1,39 @@
 /* replicate/store/store.h: what is told of a disk that is opened or adopted, and of what it holds. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi.h"
 #include "replicate/store/store_repair.h"
 #include "tests/unit/support/store_set_up.h"
+#include "tests/unit/support/test.h"
 
 /* -- opening -- */
 
-static void test_store_blank_disk_is_told(void **state)
+TEST(test_store_blank_disk_is_told, store_set_up, store_tear_down)
 {
-    (void)state;
     struct bench *blank = bench_create(1, PAGES, DISK);
     assert_int_equal(blank->disk, STORE_DISK_BLANK);
     bench_destroy(blank);
 }
 
-static void test_store_small_disk_is_told(void **state)
+TEST(test_store_small_disk_is_told, store_set_up, store_tear_down)
 {
-    (void)state;
     struct bench *small = bench_create(1, PAGES, DISK_BYTES_MIN - (1 << 20));
     assert_int_equal(small->disk, STORE_DISK_SMALL);
     assert_true(strlen(small->reason) > 0);
     bench_destroy(small);
 }
 
-static void test_store_unreadable_disk_is_told(void **state)
+TEST(test_store_unreadable_disk_is_told, store_set_up, store_tear_down)
 {
-    (void)state;
     bench->fake.disk.read_errors = true;
     assert_int_equal(store_open(bench->store, &bench->disk, bench->reason), STATUS_OK);
     assert_int_equal(bench->disk, STORE_DISK_FAILED);
 }
 
-static void test_store_adopted_disk_is_joining_and_empty(void **state)
+TEST(test_store_adopted_disk_is_joining_and_empty, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_OK);
     const struct disk_superblock *superblock = store_superblock(bench->store);
@@ -54,9 +45,8 @@ static void test_store_adopted_disk_is_joining_and_empty(void **state)
     assert_int_equal(image_present_pages(bench->image), 0);
 }
 
-static void test_store_adopted_disk_has_no_votes(void **state)
+TEST(test_store_adopted_disk_has_no_votes, store_set_up, store_tear_down)
 {
-    (void)state;
     const struct machine *machine = &bench->fake.machine;
     uint8_t block[DISK_BLOCK_BYTES], empty[DISK_BLOCK_BYTES] = {0};
     memset(block, 0xa5, sizeof block);
@@ -75,18 +65,16 @@ static void test_store_adopted_disk_has_no_votes(void **state)
     }
 }
 
-static void test_store_other_clusters_disk_is_foreign(void **state)
+TEST(test_store_other_clusters_disk_is_foreign, store_set_up, store_tear_down)
 {
-    (void)state;
     static const uint8_t key[32] = {1, 2, 3}, other[16] = {1};
     seal_keys_derive(&bench->keys, key, other);
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_FOREIGN);
 }
 
-static void test_store_other_nodes_disk_is_foreign(void **state)
+TEST(test_store_other_nodes_disk_is_foreign, store_set_up, store_tear_down)
 {
-    (void)state;
     fake_machine_power_cut(&bench->fake);
     bench->node_number = NODE + 1;
     bench_make_store(bench);
@@ -94,18 +82,16 @@ static void test_store_other_nodes_disk_is_foreign(void **state)
     assert_int_equal(bench->disk, STORE_DISK_FOREIGN);
 }
 
-static void test_store_superblock_of_wrong_key_is_corrupt(void **state)
+TEST(test_store_superblock_of_wrong_key_is_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     static const uint8_t other[32] = {4}, cluster[16] = {9, 8, 7};
     seal_keys_derive(&bench->keys, other, cluster);
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_CORRUPT);
 }
 
-static void test_store_one_bad_superblock_is_survived_and_two_are_corrupt(void **state)
+TEST(test_store_one_bad_superblock_is_survived_and_two_are_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     fake_disk_flip(&bench->fake, 100, 3);
     bench_reboot(bench);
     assert_int_equal(bench->disk, STORE_DISK_OK);
@@ -114,9 +100,8 @@ static void test_store_one_bad_superblock_is_survived_and_two_are_corrupt(void *
     assert_int_equal(bench->disk, STORE_DISK_CORRUPT);
 }
 
-static void test_store_truncated_disk_is_small(void **state)
+TEST(test_store_truncated_disk_is_small, store_set_up, store_tear_down)
 {
-    (void)state;
     fake_machine_power_cut(&bench->fake);
     bench->fake.machine.disk_bytes = DISK;
     struct bench *large = bench_create(1, PAGES, DISK + (32 << 20));
@@ -160,9 +145,8 @@ static struct bench *smaller_world(uint32_t abi)
     return grown_world(abi, DISK, LARGER, DISK);
 }
 
-static void test_store_disk_that_has_grown_with_its_world_is_used_whole(void **state)
+TEST(test_store_disk_that_has_grown_with_its_world_is_used_whole, store_set_up, store_tear_down)
 {
-    (void)state;
     const uint32_t pages = 200 << 8; /* which need a disk of 601 MiB */
     struct bench *world = grown_world(ABI_VERSION_PROGRAMS, 512ull << 20, pages, 601ull << 20);
     for (uint8_t turn = 0; turn < 2; turn++) { /* before and behind a checkpoint that says so */
@@ -178,17 +162,15 @@ static void test_store_disk_that_has_grown_with_its_world_is_used_whole(void **s
     bench_destroy(world);
 }
 
-static void test_store_disk_that_has_grown_beyond_its_log_is_small(void **state)
+TEST(test_store_disk_that_has_grown_beyond_its_log_is_small, store_set_up, store_tear_down)
 {
-    (void)state;
     struct bench *world = grown_world(ABI_VERSION_PROGRAMS, DISK, 200 << 8, 601ull << 20);
     assert_int_equal(world->disk, STORE_DISK_SMALL);
     bench_destroy(world);
 }
 
-static void test_store_disk_of_a_world_that_can_grow_serves_a_larger_node(void **state)
+TEST(test_store_disk_of_a_world_that_can_grow_serves_a_larger_node, store_set_up, store_tear_down)
 {
-    (void)state;
     struct bench *world = smaller_world(ABI_VERSION_PROGRAMS);
     assert_int_equal(world->disk, STORE_DISK_OK);
     bench_assert_filled(world);
@@ -210,24 +192,22 @@ static void test_store_disk_of_a_world_that_can_grow_serves_a_larger_node(void *
     bench_destroy(world);
 }
 
-static void test_store_disk_of_a_world_that_cannot_grow_is_foreign_to_a_larger_node(void **state)
+TEST(test_store_disk_of_a_world_that_cannot_grow_is_foreign_to_a_larger_node, store_set_up,
+     store_tear_down)
 {
-    (void)state;
     struct bench *world = smaller_world(ABI_VERSION_OLDEST);
     assert_int_equal(world->disk, STORE_DISK_FOREIGN);
     bench_destroy(world);
 }
 
-static void test_adopt_failing_disk_is_io_error(void **state)
+TEST(test_adopt_failing_disk_is_io_error, store_set_up, store_tear_down)
 {
-    (void)state;
     bench->fake.disk.write_errors = true;
     assert_int_equal(store_adopt(bench->store, INCARNATION + 5), STATUS_IO_ERROR);
 }
 
-static void test_store_no_memory(void **state)
+TEST(test_store_no_memory, store_set_up, store_tear_down)
 {
-    (void)state;
     struct fake_machine poor;
     fake_machine_init(&poor, 1, PAGES, 0);
     poor.machine.disk_bytes = DISK;
@@ -246,9 +226,8 @@ static uint64_t slot_offset(uint32_t slot)
     return store_slot_offset(bench->store, slot);
 }
 
-static void test_fill_of_flipped_page_is_corrupt_and_names_it(void **state)
+TEST(test_fill_of_flipped_page_is_corrupt_and_names_it, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < 50; page++) {
         bench_write_page(bench, page, page + 1);
     }
@@ -260,9 +239,8 @@ static void test_fill_of_flipped_page_is_corrupt_and_names_it(void **state)
     assert_int_equal(bench->failed_page, 33);
 }
 
-static void test_fill_from_a_silent_disk_goes_on_when_it_answers(void **state)
+TEST(test_fill_from_a_silent_disk_goes_on_when_it_answers, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < 100; page++) {
         bench_write_page(bench, page, page + 1);
     }
@@ -280,9 +258,8 @@ static void test_fill_from_a_silent_disk_goes_on_when_it_answers(void **state)
     bench_assert_filled(bench);
 }
 
-static void test_fill_of_swapped_or_stale_page_is_corrupt(void **state)
+TEST(test_fill_of_swapped_or_stale_page_is_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 10, 1);
     bench_write_page(bench, 11, 2);
     bench_close_epoch(bench);
@@ -305,9 +282,8 @@ static void spoil_copies(void)
     }
 }
 
-static void test_open_with_flipped_map_node_is_corrupt(void **state)
+TEST(test_open_with_flipped_map_node_is_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t page = 0; page < PAGES; page++) {
         bench_write_page(bench, page, page + 1);
     }
@@ -332,9 +308,8 @@ static void test_open_with_flipped_map_node_is_corrupt(void **state)
     assert_non_null(strstr(store_broken(bench->store), "slot"));
 }
 
-static void test_open_with_unreadable_map_node_is_failed_not_corrupt(void **state)
+TEST(test_open_with_unreadable_map_node_is_failed_not_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     bench_make_checkpoint(bench);
@@ -350,9 +325,8 @@ static void test_open_with_unreadable_map_node_is_failed_not_corrupt(void **stat
     assert_int_equal(bench->disk, STORE_DISK_OK);
 }
 
-static void test_open_of_another_abi_version_is_foreign_not_corrupt(void **state)
+TEST(test_open_of_another_abi_version_is_foreign_not_corrupt, store_set_up, store_tear_down)
 {
-    (void)state;
     bench_write_page(bench, 5, 1);
     bench_close_epoch(bench);
     struct checkpoint checkpoint = bench_checkpoint_of(bench);
@@ -365,33 +339,7 @@ static void test_open_of_another_abi_version_is_foreign_not_corrupt(void **state
     assert_non_null(strstr(bench->reason, "ABI version"));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, store_set_up, store_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_store_blank_disk_is_told),
-        TEST(test_store_small_disk_is_told),
-        TEST(test_store_unreadable_disk_is_told),
-        TEST(test_store_adopted_disk_is_joining_and_empty),
-        TEST(test_store_adopted_disk_has_no_votes),
-        TEST(test_store_other_clusters_disk_is_foreign),
-        TEST(test_store_other_nodes_disk_is_foreign),
-        TEST(test_store_superblock_of_wrong_key_is_corrupt),
-        TEST(test_store_one_bad_superblock_is_survived_and_two_are_corrupt),
-        TEST(test_store_truncated_disk_is_small),
-        TEST(test_store_disk_of_a_world_that_can_grow_serves_a_larger_node),
-        TEST(test_store_disk_that_has_grown_beyond_its_log_is_small),
-        TEST(test_store_disk_that_has_grown_with_its_world_is_used_whole),
-        TEST(test_store_disk_of_a_world_that_cannot_grow_is_foreign_to_a_larger_node),
-        TEST(test_fill_of_flipped_page_is_corrupt_and_names_it),
-        TEST(test_fill_from_a_silent_disk_goes_on_when_it_answers),
-        TEST(test_fill_of_swapped_or_stale_page_is_corrupt),
-        TEST(test_open_with_flipped_map_node_is_corrupt),
-        TEST(test_open_with_unreadable_map_node_is_failed_not_corrupt),
-        TEST(test_open_of_another_abi_version_is_foreign_not_corrupt),
-        TEST(test_adopt_failing_disk_is_io_error),
-        TEST(test_store_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

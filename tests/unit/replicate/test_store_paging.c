@@ -1,17 +1,12 @@
 /* The page store as a source of pages: late reads, what operations cost, the bitmap, older disks. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/store_repair.h"
 #include "replicate/store/table_format.h"
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
+#include "tests/unit/support/test.h"
 
 enum { WORLD_PAGES = 5000, STRIDE = 16, USED = 300 };
 
@@ -55,9 +50,8 @@ static void assert_goes_on(void)
 
 /* --- Reads --- */
 
-static void test_read_that_ends_after_its_slot_was_reused_is_not_damage(void **state)
+TEST(test_read_that_ends_after_its_slot_was_reused_is_not_damage, set_up, store_tear_down)
 {
-    (void)state;
     const struct page_source source = store_source(bench->store);
     const uint32_t slot = bench_slot(bench, 0, STRIDE);
     const uint8_t *block = bench->fake.disk.current + store_slot_offset(bench->store, slot);
@@ -86,9 +80,8 @@ static void test_read_that_ends_after_its_slot_was_reused_is_not_damage(void **s
     assert_false(store_damage_next(bench->store, &damage));
 }
 
-static void test_warm_list_comes_back_after_a_boot(void **state)
+TEST(test_warm_list_comes_back_after_a_boot, set_up, store_tear_down)
 {
-    (void)state;
     static uint32_t warm[3000];
     const uint32_t *found;
     uint32_t count;
@@ -132,9 +125,8 @@ static uint64_t cost_with(uint32_t leaves)
     return cost;
 }
 
-static void test_blocks_read_and_written_do_not_depend_on_the_size(void **state)
+TEST(test_blocks_read_and_written_do_not_depend_on_the_size, set_up, store_tear_down)
 {
-    (void)state;
     assert_int_equal(cost_with(2000), cost_with(100));
 }
 
@@ -162,16 +154,14 @@ static uint64_t freeing_cost_with(uint32_t count)
     return cost / count;
 }
 
-static void test_freeing_an_image_costs_no_more_with_a_backlog(void **state)
+TEST(test_freeing_an_image_costs_no_more_with_a_backlog, set_up, store_tear_down)
 {
-    (void)state;
     /* Fifty maps exceed the cache, and a visit that has to wait is repeated. */
     assert_in_range(freeing_cost_with(50), 1, freeing_cost_with(10) * 3 / 2);
 }
 
-static void test_install_compares_only_the_paths_that_differ(void **state)
+TEST(test_install_compares_only_the_paths_that_differ, set_up, store_tear_down)
 {
-    (void)state;
     struct bench *taker = bench_adopted(6, WORLD_PAGES, DISK);
     store_pin(bench->store);
     assert_int_equal(pull_image(taker, bench, 0, UINT32_MAX), USED);
@@ -189,9 +179,8 @@ static void test_install_compares_only_the_paths_that_differ(void **state)
 
 /* --- The bitmap --- */
 
-static void test_bitmap_that_is_damaged_or_unreadable_is_rebuilt(void **state)
+TEST(test_bitmap_that_is_damaged_or_unreadable_is_rebuilt, set_up, store_tear_down)
 {
-    (void)state;
     uint32_t turn = 0;
     for (uint32_t slot; (slot = survey_head(bench->store, STORE_HEAD_LEDGER, turn / 2)) != 0;
          turn++) {
@@ -208,9 +197,8 @@ static void test_bitmap_that_is_damaged_or_unreadable_is_rebuilt(void **state)
 }
 
 /* A peer may ask for a restore point each second, and a survey may take minutes. */
-static void test_bitmap_is_rebuilt_while_pins_come_and_go(void **state)
+TEST(test_bitmap_is_rebuilt_while_pins_come_and_go, set_up, store_tear_down)
 {
-    (void)state;
     bench_flip(bench, survey_head(bench->store, STORE_HEAD_LEDGER, 0));
     bench_reboot(bench);
     for (unsigned turn = 0; !store_idle(bench->store); turn++) {
@@ -221,9 +209,8 @@ static void test_bitmap_is_rebuilt_while_pins_come_and_go(void **state)
     assert_goes_on();
 }
 
-static void test_no_slot_is_released_between_sealing_the_bitmap_and_its_commit(void **state)
+TEST(test_no_slot_is_released_between_sealing_the_bitmap_and_its_commit, set_up, store_tear_down)
 {
-    (void)state;
     store_pin(bench->store);
     bench_write_pages(bench, 0, 10, STRIDE, 3);
     bench_make_checkpoint(bench);
@@ -356,33 +343,17 @@ static void use_older_disk(bool checks)
     assert_goes_on();
 }
 
-static void test_disk_without_a_bitmap_gives_takes_and_rewinds(void **state)
+TEST(test_disk_without_a_bitmap_gives_takes_and_rewinds, set_up, store_tear_down)
 {
-    (void)state;
     use_older_disk(true);
 }
 
-static void test_disk_without_checks_gives_takes_and_rewinds(void **state)
+TEST(test_disk_without_checks_gives_takes_and_rewinds, set_up, store_tear_down)
 {
-    (void)state;
     use_older_disk(false);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, store_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_read_that_ends_after_its_slot_was_reused_is_not_damage),
-        TEST(test_warm_list_comes_back_after_a_boot),
-        TEST(test_blocks_read_and_written_do_not_depend_on_the_size),
-        TEST(test_freeing_an_image_costs_no_more_with_a_backlog),
-        TEST(test_install_compares_only_the_paths_that_differ),
-        TEST(test_bitmap_that_is_damaged_or_unreadable_is_rebuilt),
-        TEST(test_disk_without_a_bitmap_gives_takes_and_rewinds),
-        TEST(test_disk_without_checks_gives_takes_and_rewinds),
-        TEST(test_bitmap_is_rebuilt_while_pins_come_and_go),
-        TEST(test_no_slot_is_released_between_sealing_the_bitmap_and_its_commit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

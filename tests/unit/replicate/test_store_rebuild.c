@@ -1,15 +1,10 @@
 /* replicate/store/store_repair.h: a damaged map node is rebuilt in place, from another store. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/store_private.h"
 #include "replicate/store/substitute.h"
 #include "tests/unit/support/store_past.h"
+#include "tests/unit/support/test.h"
 
 /* Three levels. Pages from COLD on are 1 in all images; page 0 is 2 in the checkpoint. */
 enum { WORLD = 8192, COLD = 4096, COLD_PAGES = 200, LEAF = COLD / STORE_FANOUT + 1 };
@@ -143,19 +138,17 @@ static void rebuild_twice(uint32_t level, uint32_t index)
     }
 }
 
-static void test_rebuilt_leaf_heals_all_images_and_can_be_rebuilt_again(void **state)
+TEST(test_rebuilt_leaf_heals_all_images_and_can_be_rebuilt_again, set_up, tear_down)
 {
-    (void)state;
     rebuild_twice(1, LEAF);
 }
 
-static void test_inner_node_is_rebuilt_in_several_rounds(void **state)
+TEST(test_inner_node_is_rebuilt_in_several_rounds, set_up, tear_down)
 {
-    (void)state;
     rebuild_twice(2, 1);
 }
 
-static void test_power_failure_at_any_step_of_a_rebuild_harms_nothing(void **state)
+TEST(test_power_failure_at_any_step_of_a_rebuild_harms_nothing, set_up, tear_down)
 {
     for (unsigned turns = 60, more = true; more; turns++) {
         damage(1, LEAF);
@@ -165,12 +158,10 @@ static void test_power_failure_at_any_step_of_a_rebuild_harms_nothing(void **sta
         assert_false(supply(BENCH_TURNS_MAX));
         assert_whole();
     }
-    (void)state;
 }
 
-static void test_survey_after_a_rebuild_waits_for_the_next_damaged_leaf(void **state)
+TEST(test_survey_after_a_rebuild_waits_for_the_next_damaged_leaf, set_up, tear_down)
 {
-    (void)state;
     bench_flip(bench, bench_slot(bench, 1, LEAF + 1));
     damage(1, LEAF);
     assert_false(supply(BENCH_TURNS_MAX));
@@ -181,9 +172,8 @@ static void test_survey_after_a_rebuild_waits_for_the_next_damaged_leaf(void **s
     assert_whole();
 }
 
-static void test_wrong_outline_or_page_is_refused(void **state)
+TEST(test_wrong_outline_or_page_is_refused, set_up, tear_down)
 {
-    (void)state;
     damage(1, LEAF);
     for (unsigned level = 2; level-- > 0;) {
         struct store_damage wanted;
@@ -200,9 +190,8 @@ static void test_wrong_outline_or_page_is_refused(void **state)
     }
 }
 
-static void test_lost_leaf_costs_its_pages_alone_until_a_peer_has_it(void **state)
+TEST(test_lost_leaf_costs_its_pages_alone_until_a_peer_has_it, set_up, tear_down)
 {
-    (void)state;
     struct store_damage wanted;
     damage(1, LEAF);
     assert_true(supply(20));
@@ -226,9 +215,8 @@ static void test_lost_leaf_costs_its_pages_alone_until_a_peer_has_it(void **stat
     assert_whole();
 }
 
-static void test_loss_is_remembered_over_a_restart(void **state)
+TEST(test_loss_is_remembered_over_a_restart, set_up, tear_down)
 {
-    (void)state;
     struct store_damage wanted;
     damage(1, LEAF);
     assert_true(store_damage_next(bench->store, &wanted));
@@ -239,9 +227,8 @@ static void test_loss_is_remembered_over_a_restart(void **state)
     assert_int_equal(facts().lost, 1);
 }
 
-static void test_sector_that_stays_unreadable_is_served_from_its_repair(void **state)
+TEST(test_sector_that_stays_unreadable_is_served_from_its_repair, set_up, tear_down)
 {
-    (void)state;
     for (uint32_t level = 0; level < 2; level++) {
         const uint32_t slot = bench_slot(bench, level, map_index(COLD, level));
         bench_reboot(bench);
@@ -278,21 +265,18 @@ static void assert_leaf_outlasts_a_fault(bool is_error, unsigned turns)
     assert_whole();
 }
 
-static void test_node_that_was_misread_once_is_not_rebuilt(void **state)
+TEST(test_node_that_was_misread_once_is_not_rebuilt, set_up, tear_down)
 {
-    (void)state;
     assert_leaf_outlasts_a_fault(false, STORE_REREAD_MS / 2);
 }
 
-static void test_node_that_is_unreadable_for_a_second_is_not_rebuilt(void **state)
+TEST(test_node_that_is_unreadable_for_a_second_is_not_rebuilt, set_up, tear_down)
 {
-    (void)state;
     assert_leaf_outlasts_a_fault(true, 1000);
 }
 
-static void test_peer_tells_a_damaged_node_from_another_version(void **state)
+TEST(test_peer_tells_a_damaged_node_from_another_version, set_up, tear_down)
 {
-    (void)state;
     struct store_damage wanted;
     uint8_t content[PAGE];
     damage(1, LEAF);
@@ -304,9 +288,8 @@ static void test_peer_tells_a_damaged_node_from_another_version(void **state)
     assert_int_equal(find_on_peer(&wanted, content), STATUS_CORRUPT);
 }
 
-static void test_substitute_opens_only_for_its_own_reference_and_place(void **state)
+TEST(test_substitute_opens_only_for_its_own_reference_and_place, set_up, tear_down)
 {
-    (void)state;
     const uint8_t nonce[SEAL_NONCE_BYTES] = {1};
     struct disk_block_reference reference = {.slot = 5, .tag = {7}};
     union store_node node = {0}, block, opened;
@@ -322,23 +305,7 @@ static void test_substitute_opens_only_for_its_own_reference_and_place(void **st
                      STATUS_CORRUPT);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_rebuilt_leaf_heals_all_images_and_can_be_rebuilt_again),
-        TEST(test_inner_node_is_rebuilt_in_several_rounds),
-        TEST(test_power_failure_at_any_step_of_a_rebuild_harms_nothing),
-        TEST(test_survey_after_a_rebuild_waits_for_the_next_damaged_leaf),
-        TEST(test_wrong_outline_or_page_is_refused),
-        TEST(test_lost_leaf_costs_its_pages_alone_until_a_peer_has_it),
-        TEST(test_loss_is_remembered_over_a_restart),
-        TEST(test_sector_that_stays_unreadable_is_served_from_its_repair),
-        TEST(test_node_that_was_misread_once_is_not_rebuilt),
-        TEST(test_node_that_is_unreadable_for_a_second_is_not_rebuilt),
-        TEST(test_peer_tells_a_damaged_node_from_another_version),
-        TEST(test_substitute_opens_only_for_its_own_reference_and_place),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* replicate/store/store_repair.h: damage is found by reads and scrubs, and repaired in place. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/store_private.h"
 #include "replicate/world/page_check.h"
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"
+#include "tests/unit/support/test.h"
 
 /* Pages below CHANGED are 2 in the checkpoint; all are 1 in the restore point. */
 enum { CHANGED = 100, OWN = 7, SHARED = 200, NOW_MS = 12345 };
@@ -81,9 +76,8 @@ static void assert_all_verifies(void)
     assert_false(store_damage_next(bench->store, &damage));
 }
 
-static void test_repair_after_a_miss_heals_every_image_with_that_page(void **state)
+TEST(test_repair_after_a_miss_heals_every_image_with_that_page, set_up, store_tear_down)
 {
-    (void)state;
     struct store_damage damage;
     bench->awaits_repairs = true;
     bench_reboot(bench);
@@ -98,9 +92,8 @@ static void test_repair_after_a_miss_heals_every_image_with_that_page(void **sta
     assert_int_equal(past_read(bench, point), STATUS_OK);
 }
 
-static void test_repair_of_a_slot_that_was_reused_is_stale(void **state)
+TEST(test_repair_of_a_slot_that_was_reused_is_stale, set_up, store_tear_down)
 {
-    (void)state;
     const struct store_damage damage = damage_and_scrub(0, OWN);
     for (uint32_t value = 3; value <= 4; value++) {
         bench_write_pages(bench, 0, CHANGED, 1, value);
@@ -112,9 +105,8 @@ static void test_repair_of_a_slot_that_was_reused_is_stale(void **state)
 }
 
 /* The disk may complete the repair's write after any later one. */
-static void test_repair_that_is_slow_overwrites_no_newer_block(void **state)
+TEST(test_repair_that_is_slow_overwrites_no_newer_block, set_up, store_tear_down)
 {
-    (void)state;
     const struct store_damage damage = damage_and_scrub(0, OWN);
     bench_settle(bench);
     assert_int_equal(repair(&damage, 2), STATUS_OK);
@@ -134,9 +126,8 @@ static void test_repair_that_is_slow_overwrites_no_newer_block(void **state)
     assert_int_equal(bench_value_of(bench, OWN), 4);
 }
 
-static void test_damage_that_was_given_up_is_not_offered_again(void **state)
+TEST(test_damage_that_was_given_up_is_not_offered_again, set_up, store_tear_down)
 {
-    (void)state;
     struct store_damage damage = damage_and_scrub(0, OWN);
     assert_true(store_damage_give_up(bench->store, &damage, true));
     assert_int_equal(bench_fill(bench), STATUS_CORRUPT);
@@ -144,17 +135,15 @@ static void test_damage_that_was_given_up_is_not_offered_again(void **state)
     assert_false(store_repairs(bench->store, OWN));
 }
 
-static void test_scrub_finds_damage_that_only_a_restore_point_has(void **state)
+TEST(test_scrub_finds_damage_that_only_a_restore_point_has, set_up, store_tear_down)
 {
-    (void)state;
     const struct store_damage damage = damage_and_scrub(point, OWN);
     assert_int_equal(repair(&damage, 1), STATUS_OK);
     assert_all_verifies();
 }
 
-static void test_scrub_rewrites_a_cached_leaf_and_reports_any_other(void **state)
+TEST(test_scrub_rewrites_a_cached_leaf_and_reports_any_other, set_up, store_tear_down)
 {
-    (void)state;
     bench_assert_filled(bench);
     bench_flip(bench, bench_slot(bench, 1, 0));
     const uint64_t written = store_written_bytes(bench->store);
@@ -167,9 +156,8 @@ static void test_scrub_rewrites_a_cached_leaf_and_reports_any_other(void **state
     assert_non_null(store_broken(bench->store));
 }
 
-static void test_scrub_reads_shared_blocks_once_and_keeps_its_time(void **state)
+TEST(test_scrub_reads_shared_blocks_once_and_keeps_its_time, set_up, store_tear_down)
 {
-    (void)state;
     struct store_scrub_facts facts;
     const uint64_t before = store_read_blocks(bench->store);
     scrub();
@@ -181,9 +169,8 @@ static void test_scrub_reads_shared_blocks_once_and_keeps_its_time(void **state)
     assert_int_equal(facts.ended_ms, NOW_MS);
 }
 
-static void test_content_is_found_in_any_image(void **state)
+TEST(test_content_is_found_in_any_image, set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t value = 1; value <= 3; value++) {
         uint8_t content[PAGE], found[PAGE];
         uint32_t cursor = 0;
@@ -209,9 +196,8 @@ static void find_and_give_up(struct bench *which)
     assert_true(store_damage_give_up(which->store, &damage, true));
 }
 
-static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
+TEST(test_scrub_finds_a_damaged_record_of_a_restore_point, set_up, store_tear_down)
 {
-    (void)state;
     const uint32_t slot = survey_head(bench->store, STORE_HEAD_RESTORE_POINT, 0);
     bench_flip(bench, slot);
     find_and_give_up(bench);
@@ -226,9 +212,8 @@ static void test_scrub_finds_a_damaged_record_of_a_restore_point(void **state)
 }
 
 /* As after a flipped bit in RAM, which the next commit has sealed. */
-static void test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use(void **state)
+TEST(test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use, set_up, store_tear_down)
 {
-    (void)state;
     for (uint32_t level = 0; level < 2; level++) {
         slots_free(&bench->store->slots, survey_slot(bench_survey(bench), point, level, 1));
         scrub();
@@ -278,21 +263,18 @@ static void take_again(uint32_t level, bool unreadable)
     bench_destroy(taker);
 }
 
-static void test_restore_point_is_taken_again_without_a_shared_damaged_leaf(void **state)
+TEST(test_restore_point_is_taken_again_without_a_shared_damaged_leaf, set_up, store_tear_down)
 {
-    (void)state;
     take_again(1, false);
 }
 
-static void test_restore_point_is_taken_again_without_a_shared_unreadable_leaf(void **state)
+TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_leaf, set_up, store_tear_down)
 {
-    (void)state;
     take_again(1, true);
 }
 
-static void test_restore_point_is_taken_again_without_a_shared_unreadable_page(void **state)
+TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_page, set_up, store_tear_down)
 {
-    (void)state;
     take_again(0, true);
 }
 
@@ -318,9 +300,8 @@ static void assert_scrub_finds_own_page(struct bench *taker)
     bench_destroy(taker);
 }
 
-static void test_lost_page_is_counted_after_an_install_that_was_cut_short(void **state)
+TEST(test_lost_page_is_counted_after_an_install_that_was_cut_short, set_up, store_tear_down)
 {
-    (void)state;
     struct bench *taker = lose_own_page();
     (void)pull_image(taker, bench, 0, 2 * OWN);
     scrub_of(taker, true);
@@ -328,9 +309,8 @@ static void test_lost_page_is_counted_after_an_install_that_was_cut_short(void *
     assert_scrub_finds_own_page(taker);
 }
 
-static void test_lost_page_that_is_taken_again_behind_the_scrub_is_found(void **state)
+TEST(test_lost_page_that_is_taken_again_behind_the_scrub_is_found, set_up, store_tear_down)
 {
-    (void)state;
     struct bench *taker = lose_own_page();
     (void)pull_image(taker, bench, 0, UINT32_MAX);
     scrub_of(taker, false);
@@ -342,26 +322,7 @@ static void test_lost_page_that_is_taken_again_behind_the_scrub_is_found(void **
     assert_scrub_finds_own_page(taker);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, store_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_repair_after_a_miss_heals_every_image_with_that_page),
-        TEST(test_repair_of_a_slot_that_was_reused_is_stale),
-        TEST(test_repair_that_is_slow_overwrites_no_newer_block),
-        TEST(test_damage_that_was_given_up_is_not_offered_again),
-        TEST(test_scrub_finds_damage_that_only_a_restore_point_has),
-        TEST(test_scrub_rewrites_a_cached_leaf_and_reports_any_other),
-        TEST(test_scrub_reads_shared_blocks_once_and_keeps_its_time),
-        TEST(test_content_is_found_in_any_image),
-        TEST(test_scrub_finds_a_damaged_record_of_a_restore_point),
-        TEST(test_scrub_rebuilds_a_bitmap_that_lacks_a_slot_in_use),
-        TEST(test_restore_point_is_taken_again_without_a_shared_damaged_leaf),
-        TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_leaf),
-        TEST(test_restore_point_is_taken_again_without_a_shared_unreadable_page),
-        TEST(test_lost_page_is_counted_after_an_install_that_was_cut_short),
-        TEST(test_lost_page_that_is_taken_again_behind_the_scrub_is_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

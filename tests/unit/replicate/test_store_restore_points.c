@@ -1,15 +1,10 @@
 /* Moments on one disk, and the rules of their list (replicate/store/store_restore_points.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "replicate/store/table_format.h"
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
+#include "tests/unit/support/test.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS };
 
@@ -52,9 +47,8 @@ static void go_back(uint32_t number)
 
 /* -- the disk -- */
 
-static void test_keeping_and_going_back_write_no_page(void **state)
+TEST(test_keeping_and_going_back_write_no_page, set_up, tear_down)
 {
-    (void)state;
     write_pages(0, 1000, 1);
     bench_make_checkpoint(bench);
     uint64_t before = blocks_written();
@@ -71,9 +65,8 @@ static void test_keeping_and_going_back_write_no_page(void **state)
     assert_int_equal(bench_value_of(bench, 1200), 0);
 }
 
-static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void **state)
+TEST(test_each_moment_takes_what_no_later_one_has_and_gives_it_back, set_up, tear_down)
 {
-    (void)state;
     write_pages(0, 640, 1);
     bench_make_checkpoint(bench);
     uint32_t free_slots = store_free_slots(bench->store), first = past_keep(bench, &list);
@@ -100,9 +93,8 @@ static void test_each_moment_takes_what_no_later_one_has_and_gives_it_back(void 
     assert_int_equal(store_superblock(bench->store)->version, DISK_VERSION);
 }
 
-static void test_moment_of_less_memory_is_gone_back_to(void **state)
+TEST(test_moment_of_less_memory_is_gone_back_to, set_up, tear_down)
 {
-    (void)state;
     struct bench *large = bench;
     bench = bench_adopted(64, 64, DISK); /* a map of one level */
     write_pages(0, 10, 1);
@@ -130,9 +122,8 @@ static void test_moment_of_less_memory_is_gone_back_to(void **state)
     bench_assert_filled(bench);
 }
 
-static void test_damaged_map_harms_no_other_restore_point_and_is_kept(void **state)
+TEST(test_damaged_map_harms_no_other_restore_point_and_is_kept, set_up, tear_down)
 {
-    (void)state;
     uint32_t numbers[3];
     write_pages(0, 128, 1);
     numbers[0] = past_keep(bench, &list);
@@ -151,9 +142,8 @@ static void test_damaged_map_harms_no_other_restore_point_and_is_kept(void **sta
     assert_int_equal(past_read(bench, numbers[1]), STATUS_OK);
 }
 
-static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **state)
+TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world, set_up, tear_down)
 {
-    (void)state;
     write_pages(0, 4000, 1);
     uint32_t moment = past_add(bench, &list);
     assert_int_equal(bench_begin_checkpoint(bench), STATUS_OK);
@@ -170,9 +160,8 @@ static void test_checkpoint_that_is_waited_for_outlasts_a_busy_world(void **stat
     assert_int_equal(past_read(bench, moment), STATUS_OK);
 }
 
-static void test_image_that_was_cut_short_or_rots_is_taken_on(void **state)
+TEST(test_image_that_was_cut_short_or_rots_is_taken_on, set_up, tear_down)
 {
-    (void)state;
     write_pages(0, 300, 1);
     uint32_t first = past_keep(bench, &list);
     write_pages(0, 10, 2);
@@ -214,9 +203,8 @@ static void keep_at(uint64_t time_ms, enum moment_kind kind)
     assert_int_equal(moment_list_check(&list), STATUS_OK);
 }
 
-static void test_schedule_keeps_minutes_hours_and_days(void **state)
+TEST(test_schedule_keeps_minutes_hours_and_days, set_up, tear_down)
 {
-    (void)state;
     uint64_t now_ms = 0;
     keep_at(now_ms, MOMENT_NAMED);
     keep_at(now_ms, MOMENT_BEFORE_UPGRADE);
@@ -236,9 +224,8 @@ static void test_schedule_keeps_minutes_hours_and_days(void **state)
     }
 }
 
-static void test_any_retention_fits_and_reaches_back(void **state)
+TEST(test_any_retention_fits_and_reaches_back, set_up, tear_down)
 {
-    (void)state;
     enum { DAY = RETENTION_DAY };
     static const struct {
         struct retention retention;
@@ -261,9 +248,8 @@ static void test_any_retention_fits_and_reaches_back(void **state)
     assert_int_equal(moment_list_check(&list), STATUS_INVALID);
 }
 
-static void test_steps_of_the_clock_expire_nothing_and_stop_no_ageing(void **state)
+TEST(test_steps_of_the_clock_expire_nothing_and_stop_no_ageing, set_up, tear_down)
 {
-    (void)state;
     uint64_t now_ms = 0;
     keep_at(now_ms, MOMENT_BEFORE_UPGRADE);
     while (list.count < 5) {
@@ -279,9 +265,8 @@ static void test_steps_of_the_clock_expire_nothing_and_stop_no_ageing(void **sta
 }
 
 /* Without upkeep dropped images pile up until nothing begins. Then all restore points go at once. */
-static void test_longest_list_of_dropped_images_survives_a_power_cut(void **state)
+TEST(test_longest_list_of_dropped_images_survives_a_power_cut, set_up, tear_down)
 {
-    (void)state;
     for (uint32_t round = 0; store_idle(bench->store); round++) {
         assert_true(round < 1000);
         write_pages(round % 64 * 64, 1, round + 1);
@@ -302,21 +287,7 @@ static void test_longest_list_of_dropped_images_survives_a_power_cut(void **stat
     assert_int_equal(store_owned_slots(bench->store), 64 + 64 + 1);
 }
 
-#define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_keeping_and_going_back_write_no_page),
-        TEST(test_each_moment_takes_what_no_later_one_has_and_gives_it_back),
-        TEST(test_moment_of_less_memory_is_gone_back_to),
-        TEST(test_damaged_map_harms_no_other_restore_point_and_is_kept),
-        TEST(test_checkpoint_that_is_waited_for_outlasts_a_busy_world),
-        TEST(test_image_that_was_cut_short_or_rots_is_taken_on),
-        TEST(test_schedule_keeps_minutes_hours_and_days),
-        TEST(test_any_retention_fits_and_reaches_back),
-        TEST(test_steps_of_the_clock_expire_nothing_and_stop_no_ageing),
-        TEST(test_longest_list_of_dropped_images_survives_a_power_cut),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* store_rejoin: a node that gives its disk up fetches only what it can no longer reach. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "tests/unit/support/store_pull.h"
+#include "tests/unit/support/test.h"
 
 /* A map of three levels, whose second node of level 2 has one leaf. */
 enum { WORLD_PAGES = 4224, FAR = 4096, FAR_PAGES = 10, ALL = PAGES + FAR_PAGES };
@@ -54,9 +49,8 @@ static uint32_t fetched_pages(void)
     return pages;
 }
 
-static void test_rejoin_fetches_only_what_changed(void **state)
+TEST(test_rejoin_fetches_only_what_changed, set_up, tear_down)
 {
-    (void)state;
     bench_write_pages(giver, 3, 5, 50, 2);
     bench_make_checkpoint(giver);
     store_pin(giver->store);
@@ -64,43 +58,38 @@ static void test_rejoin_fetches_only_what_changed(void **state)
     assert_int_equal(fetched_pages(), 5);
 }
 
-static void test_rejoin_fetches_the_pages_of_damaged_leaves(void **state)
+TEST(test_rejoin_fetches_the_pages_of_damaged_leaves, set_up, tear_down)
 {
-    (void)state;
     bench_flip(taker, bench_slot(taker, 1, 1));
     bench_flip(taker, bench_slot(taker, 1, FAR / STORE_FANOUT));
     rejoin();
     assert_int_equal(fetched_pages(), STORE_FANOUT + FAR_PAGES);
 }
 
-static void test_rejoin_fetches_the_pages_of_a_damaged_inner_node(void **state)
+TEST(test_rejoin_fetches_the_pages_of_a_damaged_inner_node, set_up, tear_down)
 {
-    (void)state;
     bench_flip(taker, bench_slot(taker, 2, 0));
     rejoin();
     assert_int_equal(fetched_pages(), PAGES);
 }
 
-static void test_rejoin_keeps_no_damaged_page(void **state)
+TEST(test_rejoin_keeps_no_damaged_page, set_up, tear_down)
 {
-    (void)state;
     bench_flip(taker, bench_slot(taker, 0, 2 * STORE_FANOUT - 1));
     bench_flip(taker, bench_slot(taker, 0, FAR));
     rejoin();
     assert_int_equal(fetched_pages(), STORE_FANOUT + FAR_PAGES);
 }
 
-static void test_rejoin_with_a_damaged_root_fetches_all(void **state)
+TEST(test_rejoin_with_a_damaged_root_fetches_all, set_up, tear_down)
 {
-    (void)state;
     bench_flip(taker, bench_slot(taker, 3, 0));
     rejoin();
     assert_int_equal(fetched_pages(), ALL);
 }
 
-static void test_rejoin_survives_a_power_failure_at_each_step(void **state)
+TEST(test_rejoin_survives_a_power_failure_at_each_step, set_up, tear_down)
 {
-    (void)state;
     bool is_over = false;
     for (unsigned turns = 0; !is_over; turns++) {
         bench_flip(taker, bench_slot(taker, 1, 1));
@@ -115,17 +104,7 @@ static void test_rejoin_survives_a_power_failure_at_each_step(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_rejoin_fetches_only_what_changed),
-        TEST(test_rejoin_fetches_the_pages_of_damaged_leaves),
-        TEST(test_rejoin_fetches_the_pages_of_a_damaged_inner_node),
-        TEST(test_rejoin_keeps_no_damaged_page),
-        TEST(test_rejoin_with_a_damaged_root_fetches_all),
-        TEST(test_rejoin_survives_a_power_failure_at_each_step),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

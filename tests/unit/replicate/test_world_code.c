@@ -1,14 +1,9 @@
 /* New code for a running world: handed out in pieces, exchanged all at once
  * (replicate/world/world_code.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "replicate/limits.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 static int set_up(void **state)
@@ -41,7 +36,7 @@ static void read_world(struct side *side, uint64_t address, void *to, size_t byt
                      STATUS_OK);
 }
 
-static void test_code_comes_in_pieces_up_to_its_end(void **state)
+TEST(test_code_comes_in_pieces_up_to_its_end, set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0];
@@ -55,7 +50,7 @@ static void test_code_comes_in_pieces_up_to_its_end(void **state)
     assert_int_equal(call(host, ABI_CALL_CODE, UINT64_MAX, heap, 1), 0);
 }
 
-static void test_code_goes_into_the_heap_only(void **state)
+TEST(test_code_goes_into_the_heap_only, set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0];
@@ -73,7 +68,7 @@ static void test_code_goes_into_the_heap_only(void **state)
 }
 
 /* ... on the standby, too, and a second exchange brings the old code back. */
-static void test_new_code_and_old_code_change_places_in_one_epoch(void **state)
+TEST(test_new_code_and_old_code_change_places_in_one_epoch, set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0], *standby = &sides->side[1];
@@ -96,7 +91,7 @@ static void test_new_code_and_old_code_change_places_in_one_epoch(void **state)
 }
 
 /* Nothing has changed then, and the call is made again when the epoch has ended. */
-static void test_exchange_waits_for_room_in_the_epoch(void **state)
+TEST(test_exchange_waits_for_room_in_the_epoch, set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     struct side *host = &sides->side[0];
@@ -117,14 +112,5 @@ static void test_exchange_waits_for_room_in_the_epoch(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_code_comes_in_pieces_up_to_its_end, set_up,
-                                        sides_tear_down),
-        cmocka_unit_test_setup_teardown(test_code_goes_into_the_heap_only, set_up, sides_tear_down),
-        cmocka_unit_test_setup_teardown(test_new_code_and_old_code_change_places_in_one_epoch,
-                                        set_up, sides_tear_down),
-        cmocka_unit_test_setup_teardown(test_exchange_waits_for_room_in_the_epoch, set_up,
-                                        sides_tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

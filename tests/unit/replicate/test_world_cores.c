@@ -1,13 +1,9 @@
 /* replicate/world/world_cores.h: work that has to wait for a late core. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 #include "include/abi_defects.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/world_internal.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 enum { DATA_PAGE = 1024 };
@@ -88,9 +84,8 @@ static void assert_goes_back_after_the_stop(void)
     assert_true(cores.lent == 0 && !world_cores_owe_work(world));
 }
 
-static void test_world_cores_freeze_waits_without_spinning(void **state)
+TEST(test_world_cores_freeze_waits_without_spinning, set_up, sides_tear_down)
 {
-    (void)state;
     pass(2000);
     assert_true(world_pipeline_empty(world) && !world_runnable(world));
     assert_true(world_deadline_ns(world) > leader->fake.now_ns);
@@ -99,25 +94,22 @@ static void test_world_cores_freeze_waits_without_spinning(void **state)
     assert_true(saves == 1 && !world_pipeline_empty(world) && world_runnable(world));
 }
 
-static void test_world_cores_undo_goes_before_a_due_freeze(void **state)
+TEST(test_world_cores_undo_goes_before_a_due_freeze, set_up, sides_tear_down)
 {
-    (void)state;
     assert_false(call(ABI_CALL_UNDO, DATA, 4));
     assert_goes_back_after_the_stop();
     assert_true(world_runnable(world));
 }
 
-static void test_world_cores_step_down_settles_later(void **state)
+TEST(test_world_cores_step_down_settles_later, set_up, sides_tear_down)
 {
-    (void)state;
     world_step_down(world);
     assert_false(world_hosting(world) || world_is_settled(world) || dry_run_begin(world));
     assert_goes_back_after_the_stop();
 }
 
-static void test_world_cores_eviction_waits_and_stops_no_world(void **state)
+TEST(test_world_cores_eviction_waits_and_stops_no_world, set_up, sides_tear_down)
 {
-    (void)state;
     uint32_t page = DATA_PAGE + 1;
     for (; world_can_grant(world, page, false); page++) {
         assert_int_equal(world_touch(world, page, false, false), WORLD_TOUCH_READY);
@@ -130,9 +122,8 @@ static void test_world_cores_eviction_waits_and_stops_no_world(void **state)
     assert_true(world_runnable(world) && world_can_grant(world, page, false));
 }
 
-static void test_world_cores_compute_while_core_0_waits(void **state)
+TEST(test_world_cores_compute_while_core_0_waits, set_up, sides_tear_down)
 {
-    (void)state;
     is_held = false;
     (void)call(ABI_CALL_WAIT, UINT64_MAX, world->resumed);
     assert_false(call(ABI_CALL_WAIT, UINT64_MAX, world->resumed));
@@ -142,26 +133,15 @@ static void test_world_cores_compute_while_core_0_waits(void **state)
     assert_true(call(ABI_CALL_WAIT, UINT64_MAX, world->resumed));
 }
 
-static void test_world_cores_wait_until_an_outage_is_handled(void **state)
+TEST(test_world_cores_wait_until_an_outage_is_handled, set_up, sides_tear_down)
 {
-    (void)state;
     const uint32_t count = world->outage.page.count = 1;
     assert_false(world_cores_may_run(world));
     assert_true(side_poke(leader, ABI_OUTAGES_HANDLED_ADDRESS, &count, sizeof count));
     assert_true(world_cores_may_run(world));
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, sides_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        CASE(test_world_cores_freeze_waits_without_spinning),
-        CASE(test_world_cores_undo_goes_before_a_due_freeze),
-        CASE(test_world_cores_step_down_settles_later),
-        CASE(test_world_cores_eviction_waits_and_stops_no_world),
-        CASE(test_world_cores_compute_while_core_0_waits),
-        CASE(test_world_cores_wait_until_an_outage_is_handled),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

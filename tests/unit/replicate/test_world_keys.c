@@ -1,13 +1,8 @@
 /* The ssh keys that a world gets from a roster (replicate/world/world_keys.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "include/roster.h"
 #include "replicate/world/world_keys.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 /* A key is one letter, and then zeros. */
@@ -64,21 +59,21 @@ static struct side *fail_over(struct sides *sides)
     return &sides->side[1];
 }
 
-static void test_running_world_gets_the_keys_with_its_owner_first(void **state)
+TEST(test_running_world_gets_the_keys_with_its_owner_first, sides_set_up, sides_tear_down)
 {
     struct side *leader = run_with(*state, "abcdefgo");
     assert_sees(leader, 'o', "oabcdefg");
     assert_int_equal(side_info(leader).ssh_host_seed[0], 'H');
 }
 
-static void test_older_code_never_sees_a_revoked_owner(void **state)
+TEST(test_older_code_never_sees_a_revoked_owner, sides_set_up, sides_tear_down)
 {
     struct side *leader = run_with(*state, "ab");
     assert_sees(leader, 'o', "ab");
     assert_int_equal(side_info(leader).ssh_owner_key[0], 'a');
 }
 
-static void test_new_leader_revokes_before_the_world_runs(void **state)
+TEST(test_new_leader_revokes_before_the_world_runs, sides_set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     const uint32_t changes = stored(run_with(sides, "oa")).changes;
@@ -88,7 +83,7 @@ static void test_new_leader_revokes_before_the_world_runs(void **state)
     assert_int_not_equal(stored(&sides->side[1]).changes, changes);
 }
 
-static void test_failover_alone_is_no_change(void **state)
+TEST(test_failover_alone_is_no_change, sides_set_up, sides_tear_down)
 {
     struct sides *sides = *state;
     const uint32_t changes = stored(run_with(sides, "oa")).changes;
@@ -105,35 +100,24 @@ static struct side *restore_for(struct sides *sides, uint8_t owner)
     return fail_over(sides);
 }
 
-static void test_restore_by_an_administrator_keeps_the_identity(void **state)
+TEST(test_restore_by_an_administrator_keeps_the_identity, sides_set_up, sides_tear_down)
 {
     assert_sees(restore_for(*state, 'b'), 'o', "b");
 }
 
-static void test_clone_gets_a_new_identity_and_only_its_owner(void **state)
+TEST(test_clone_gets_a_new_identity_and_only_its_owner, sides_set_up, sides_tear_down)
 {
     assert_sees(restore_for(*state, 'c'), 'c', "c");
 }
 
-static void test_list_is_void_once_an_older_kernel_sets_another_owner(void **state)
+TEST(test_list_is_void_once_an_older_kernel_sets_another_owner, sides_set_up, sides_tear_down)
 {
     struct abi_admins admins = stored(run_with(*state, "ab"));
     abi_admins_complete(&admins, (const uint8_t[ABI_KEY_BYTES]){'c'});
     assert_false(abi_admins_include(&admins, (const uint8_t[ABI_KEY_BYTES]){'b'}));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, sides_set_up, sides_tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_running_world_gets_the_keys_with_its_owner_first),
-        TEST(test_older_code_never_sees_a_revoked_owner),
-        TEST(test_new_leader_revokes_before_the_world_runs),
-        TEST(test_failover_alone_is_no_change),
-        TEST(test_restore_by_an_administrator_keeps_the_identity),
-        TEST(test_clone_gets_a_new_identity_and_only_its_owner),
-        TEST(test_list_is_void_once_an_older_kernel_sets_another_owner),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* A world whose pages are not in memory (replicate/world/world_paging.h). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "include/abi_defects.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"
+#include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"
 
 enum { DATA_PAGE = 1024, DATA_PAGES = 100, FREE_PAGE = 2048, PROBE = 0x1000 };
@@ -105,9 +100,8 @@ static void exceed_pool(void)
     world_host(leader->world);
 }
 
-static void test_miss_reads_its_neighbours_only_in_a_world_that_fits(void **state)
+TEST(test_miss_reads_its_neighbours_only_in_a_world_that_fits, set_up, tear_down)
 {
-    (void)state;
     const uint32_t first = DATA_PAGE + READ_AROUND_PAGES, missed = first + 5;
     for (int fits = 1; fits >= 0; fits--) {
         assert_int_equal(world_touch(leader->world, missed, false, true), WORLD_TOUCH_MISS);
@@ -122,9 +116,8 @@ static void test_miss_reads_its_neighbours_only_in_a_world_that_fits(void **stat
     }
 }
 
-static void test_miss_that_is_not_told_stops_the_world_for_one_read(void **state)
+TEST(test_miss_that_is_not_told_stops_the_world_for_one_read, set_up, tear_down)
 {
-    (void)state;
     struct world_paging_facts facts;
     exceed_pool();
     world_page_fault(leader->world, DATA, false, false);
@@ -141,9 +134,8 @@ static void test_miss_that_is_not_told_stops_the_world_for_one_read(void **state
     assert_true(world_paging_deadline_ns(leader->world) == UINT64_MAX);
 }
 
-static void test_told_miss_ends_a_wait_and_writes_nothing(void **state)
+TEST(test_told_miss_ends_a_wait_and_writes_nothing, set_up, tear_down)
 {
-    (void)state;
     commit();
     assert_true(world_takes_miss(leader->world, false, PROBE));
     assert_false(world_takes_miss(leader->world, false, PROBE + 1));
@@ -158,9 +150,8 @@ static void test_told_miss_ends_a_wait_and_writes_nothing(void **state)
     assert_true(world_drained(leader->world));
 }
 
-static void test_sequential_misses_read_ahead(void **state)
+TEST(test_sequential_misses_read_ahead, set_up, tear_down)
 {
-    (void)state;
     exceed_pool();
     for (uint32_t page = DATA_PAGE; page < DATA_PAGE + DATA_PAGES; page++) {
         world_page_fault(leader->world, abi_address_of(page * ABI_PAGE_BYTES), false, false);
@@ -170,9 +161,8 @@ static void test_sequential_misses_read_ahead(void **state)
     assert_in_range(ask(ABI_PAGING_MISSES), 2, 2 + DATA_PAGES / STORE_READ_BLOCKS);
 }
 
-static void test_lost_page_is_told_or_else_fails_the_node(void **state)
+TEST(test_lost_page_is_told_or_else_fails_the_node, set_up, tear_down)
 {
-    (void)state;
     uint32_t page;
     leader->source.failure = STATUS_CORRUPT;
     assert_int_equal(world_touch(leader->world, DATA_PAGE, false, true), WORLD_TOUCH_MISS);
@@ -197,9 +187,8 @@ static void repeat_call(uint64_t number, uint64_t a, uint64_t b, uint64_t c)
     assert_true(repeats > 0 && (int64_t)result >= 0);
 }
 
-static void test_calls_are_repeated_until_their_pages_have_come(void **state)
+TEST(test_calls_are_repeated_until_their_pages_have_come, set_up, tear_down)
 {
-    (void)state;
     repeat_call(ABI_CALL_DISCARD, DATA + 30 * ABI_PAGE_BYTES, ABI_PAGE_BYTES, 0);
     assert_int_equal(leader->source.reads, 0);
     repeat_call(ABI_CALL_ENTROPY, DATA + ABI_PAGE_BYTES - 1, 2, 0);
@@ -211,9 +200,8 @@ static void test_calls_are_repeated_until_their_pages_have_come(void **state)
     assert_memory_equal(follower->fake.frames[code + DATA_PAGES - 1], "data", 4);
 }
 
-static void test_exit_waits_for_its_message(void **state)
+TEST(test_exit_waits_for_its_message, set_up, tear_down)
 {
-    (void)state;
     assert_false(call(ABI_CALL_EXIT, 9, DATA, 4));
     end_reads(leader);
     assert_false(call(ABI_CALL_EXIT, 9, DATA, 4));
@@ -221,9 +209,8 @@ static void test_exit_waits_for_its_message(void **state)
     assert_string_equal(facts.reason, "data");
 }
 
-static void test_fetch_never_waits_and_tells_what_has_come(void **state)
+TEST(test_fetch_never_waits_and_tells_what_has_come, set_up, tear_down)
 {
-    (void)state;
     const uint64_t bytes = 40 * ABI_PAGE_BYTES;
     assert_true(call(ABI_CALL_FETCH, DATA, bytes, 0));
     assert_int_equal(result, 0);
@@ -235,9 +222,8 @@ static void test_fetch_never_waits_and_tells_what_has_come(void **state)
     assert_int_equal(ask(ABI_PAGING_MISSES), 0);
 }
 
-static void test_read_ahead_waits_while_the_world_has_a_request(void **state)
+TEST(test_read_ahead_waits_while_the_world_has_a_request, set_up, tear_down)
 {
-    (void)state;
     const uint8_t frame[60] = {0};
     const uint64_t bytes = 4 * ABI_PAGE_BYTES;
     leader->source.is_slow = false;
@@ -248,9 +234,8 @@ static void test_read_ahead_waits_while_the_world_has_a_request(void **state)
     assert_int_equal(result, 0);
 }
 
-static void test_world_is_whole_once_all_is_read_and_no_quota_is_set(void **state)
+TEST(test_world_is_whole_once_all_is_read_and_no_quota_is_set, set_up, tear_down)
 {
-    (void)state;
     struct image *image = world_image(leader->world);
     assert_int_equal(ask(ABI_PAGING_WHOLE), 0);
     leader->source.is_slow = false;
@@ -279,9 +264,8 @@ static uint32_t write_until(enum world_touch refusal, bool may_tell)
     return page;
 }
 
-static void test_bulk_writer_is_throttled_but_not_its_neighbour(void **state)
+TEST(test_bulk_writer_is_throttled_but_not_its_neighbour, set_up, tear_down)
 {
-    (void)state;
     leader->source.is_slow = false;
     assert_true(side_poke(leader, DATA, "mine", 4));
     commit();
@@ -296,9 +280,8 @@ static void test_bulk_writer_is_throttled_but_not_its_neighbour(void **state)
     assert_int_equal(world_touch(leader->world, page, true, true), WORLD_TOUCH_READY);
 }
 
-static void test_writer_waits_at_its_quota_until_that_grows(void **state)
+TEST(test_writer_waits_at_its_quota_until_that_grows, set_up, tear_down)
 {
-    (void)state;
     leader->source.is_slow = false;
     world_paging_set_quota(leader->world, 5);
     const uint32_t page = write_until(WORLD_TOUCH_MISS, true);
@@ -313,9 +296,8 @@ static void test_writer_waits_at_its_quota_until_that_grows(void **state)
     assert_int_equal(world_touch(leader->world, page + 1, true, true), WORLD_TOUCH_READY);
 }
 
-static void test_world_without_frames_waits_for_a_checkpoint(void **state)
+TEST(test_world_without_frames_waits_for_a_checkpoint, set_up, tear_down)
 {
-    (void)state;
     const uint32_t page = write_until(WORLD_TOUCH_WAITS, false);
     end_reads(leader);
     assert_false(world_runnable(leader->world));
@@ -324,9 +306,8 @@ static void test_world_without_frames_waits_for_a_checkpoint(void **state)
     assert_true(side_poke(leader, abi_address_of(page * ABI_PAGE_BYTES), "on", 2));
 }
 
-static void test_follower_reads_the_pages_of_a_delta_together(void **state)
+TEST(test_follower_reads_the_pages_of_a_delta_together, set_up, tear_down)
 {
-    (void)state;
     leader->source.is_slow = false;
     for (uint32_t i = 0; i < STORE_READS_MAX; i++) {
         assert_true(side_poke(leader, DATA + 2 * i * ABI_PAGE_BYTES, "D", 1));
@@ -339,9 +320,8 @@ static void test_follower_reads_the_pages_of_a_delta_together(void **state)
     assert_memory_equal(follower->fake.frames[DATA_PAGE], "Data", 4);
 }
 
-static void test_dry_run_ends_at_a_miss_and_the_next_has_the_page(void **state)
+TEST(test_dry_run_ends_at_a_miss_and_the_next_has_the_page, set_up, tear_down)
 {
-    (void)state;
     assert_true(dry_run_begin(follower->world));
     assert_false(side_poke(follower, DATA, "dry", 3));
     dry_run_end(follower->world);
@@ -354,9 +334,8 @@ static void test_dry_run_ends_at_a_miss_and_the_next_has_the_page(void **state)
     assert_memory_equal(follower->fake.frames[DATA_PAGE], "data", 4);
 }
 
-static void test_misses_extend_a_series_of_dry_runs_up_to_a_bound(void **state)
+TEST(test_misses_extend_a_series_of_dry_runs_up_to_a_bound, set_up, tear_down)
 {
-    (void)state;
     unsigned runs = 0;
     for (; runs < 1000 && dry_run_begin(follower->world); runs++) {
         assert_false(side_poke(follower, DATA, "dry", 3));
@@ -366,9 +345,8 @@ static void test_misses_extend_a_series_of_dry_runs_up_to_a_bound(void **state)
     assert_int_equal(runs, DRY_RUN_MISSES_MAX + DRY_RUN_SERIES_MAX);
 }
 
-static void test_world_grows_only_as_far_as_its_code_says(void **state)
+TEST(test_world_grows_only_as_far_as_its_code_says, set_up, tear_down)
 {
-    (void)state;
     const uint64_t bytes = leader->boot.world_memory_bytes = 100ull << 30;
     assert_int_equal(world_grow(leader->world), STATUS_UNSUPPORTED);
     assert_true(side_poke(leader, ABI_PAGING_ADDRESS, &bytes, sizeof bytes));
@@ -378,9 +356,8 @@ static void test_world_grows_only_as_far_as_its_code_says(void **state)
     assert_false(world_allows(leader->world, ABI_WORLD_BASE + ABI_NEAR_BYTES, false, false));
 }
 
-static void test_only_some_calls_take_far_addresses(void **state)
+TEST(test_only_some_calls_take_far_addresses, set_up, tear_down)
 {
-    (void)state;
     const uint64_t page = ABI_PAGE_BYTES, near_end = ABI_WORLD_BASE + ABI_NEAR_BYTES;
     const uint64_t far = ABI_FAR_BASE + ABI_NEAR_BYTES;
     struct world_record record = {.abi_version = ABI_VERSION, .memory_bytes = 100ull << 30};
@@ -413,29 +390,7 @@ static void test_only_some_calls_take_far_addresses(void **state)
     assert_true(world_rules_may_map(&small, far));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(test_miss_that_is_not_told_stops_the_world_for_one_read),
-        TEST(test_told_miss_ends_a_wait_and_writes_nothing),
-        TEST(test_miss_reads_its_neighbours_only_in_a_world_that_fits),
-        TEST(test_sequential_misses_read_ahead),
-        TEST(test_lost_page_is_told_or_else_fails_the_node),
-        TEST(test_calls_are_repeated_until_their_pages_have_come),
-        TEST(test_exit_waits_for_its_message),
-        TEST(test_fetch_never_waits_and_tells_what_has_come),
-        TEST(test_read_ahead_waits_while_the_world_has_a_request),
-        TEST(test_world_is_whole_once_all_is_read_and_no_quota_is_set),
-        TEST(test_bulk_writer_is_throttled_but_not_its_neighbour),
-        TEST(test_writer_waits_at_its_quota_until_that_grows),
-        TEST(test_world_without_frames_waits_for_a_checkpoint),
-        TEST(test_follower_reads_the_pages_of_a_delta_together),
-        TEST(test_dry_run_ends_at_a_miss_and_the_next_has_the_page),
-        TEST(test_misses_extend_a_series_of_dry_runs_up_to_a_bound),
-        TEST(test_world_grows_only_as_far_as_its_code_says),
-        TEST(test_only_some_calls_take_far_addresses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }
