@@ -83,7 +83,7 @@ $(foreach variant,$(unit_variants), \
 	$(eval $(build)/$(variant)/tests/image_tool: $(call parts_of,$(variant),$(image_tool_parts))))
 $(unit_variants:%=$(build)/%/tests/image_tool): $(build)/%/tests/image_tool:
 	$(call say,LD,'$@')
-	$(quiet)$(CC) $($*_flags) $(filter %.o,$^) $(filter %.a,$^) -larchive -ljansson -o $@
+	$(quiet)$(CC) $($*_flags) $(filter %.o,$^) $(filter %.a,$^) -lglib-2.0 -larchive -ljansson -o $@
 
 built-first test-qemu: $(build)/tests/image_tool
 $(build)/tests/image_tool: $(build)/$(unit_variant)/tests/image_tool FORCE
@@ -100,7 +100,7 @@ $(command_tools): $(build)/tests/%: $(build)/host/tests/qemu/support/%.c.o \
 	$(addprefix $(build)/host/,libportable.a libraft.a libsodium.a liblwip.a)
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
-	$(quiet)$(CC) $(host_flags) $^ -lslirp -lzstd -larchive -ljansson -lyaml -o $@
+	$(quiet)$(CC) $(host_flags) $^ $(command_libraries) -o $@
 
 built-first test-qemu: $(build)/tests/stop_points.so
 $(build)/tests/stop_points.so: tests/qemu/operator/stop_points.c
@@ -130,7 +130,7 @@ $(build)/fuzz/tests/fuzz/fuzz_file_stream: \
 
 # It has a file_load of its own.
 $(build)/fuzz/tests/fuzz/fuzz_compose: $(call objects_of,fuzz,$(compose_reader))
-$(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -ljansson -lyaml
+$(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -lglib-2.0 -ljansson -lyaml
 
 # libeidolon without sockets. The fuzzer knows the secrets.
 $(build)/fuzz/tests/fuzz/fuzz_rpc: $(call objects_of,fuzz, \
@@ -275,7 +275,8 @@ test-long: $(write_prefixes) $(every_sector_nodes) $(products)
 	@BUILD=$(abspath $(build)) tests/linux/run earlier_release
 
 # tests/lint/run, with the flags of each variant. Clang does not know two of gcc's options.
-lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host) -I$(build)/libeidolon/include
+lint_host_flags = $(own_flags) $(own_flags_host) $(lwip_flags_host) $(glib_flags) \
+	-I$(build)/libeidolon/include
 lint_guest_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(guest_flags)) $(own_flags_guest)
 lint_linux_flags = $(own_flags) $(filter-out -mmemcpy-strategy=% -mmemset-strategy=%,$(linux_flags)) $(own_flags_linux)
 open62541 := libopen62541-1.4-dev

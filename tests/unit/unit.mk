@@ -39,7 +39,7 @@ $(call archive_rule,$(build)/$(1)/libsupport.a,$(call objects_of,$(1),$(test_sup
 $(call programs_of,$(1),$(test_sources)): $(call parts_of,$(1),$(test_libraries))
 	$$(call say,LD,'$$@')
 	$$(quiet)$$(CC) $$($(1)_flags) $$(link_flags_$(1)) $$(filter %.o,$$^) \
-		-Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $$(test_uses) -lcmocka -o $$@
+		-Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $$(test_uses) -lglib-2.0 -lcmocka -o $$@
 endef
 # Copying the product's debug information would take most of a link's time.
 link_flags_unit := -Wl,--strip-debug
@@ -75,6 +75,7 @@ $(call unit_test,disk_cache,$(call in_command,state/disk_cache))
 $(call unit_test,selfcheck_judging,$(call in_command,install/check/measurements))
 $(call unit_test,page_view,$(call in_command,disks/page_view))
 $(call unit_test,child,$(call in_command,base/child base/file))
+$(call unit_objects,tests/unit/command/test_file.c): private own_flags += $(glib_flags)
 
 # What a user types.
 $(call unit_test,arguments,$(call in_command,base/amount base/arguments base/file \

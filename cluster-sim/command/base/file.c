@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
+#include <glib.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -132,6 +134,19 @@ bool folder_return(int before)
     return is_back;
 }
 
+static int remove_entry(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+    (void)about, (void)kind, (void)place;
+    (void)remove(path);
+    return 0;
+}
+
+void file_remove_tree(const char *path)
+{
+    enum { DESCRIPTORS_MAX = 16 };
+    (void)nftw(path, remove_entry, DESCRIPTORS_MAX, FTW_DEPTH | FTW_PHYS);
+}
+
 bool file_is_same(const char *one, const char *other)
 {
     struct stat first, second;
@@ -172,14 +187,8 @@ int file_write(const char *path, const void *content, size_t bytes)
 
 int file_keep_name(const char *path)
 {
-    char folder[4096];
-    const char *slash = strrchr(path, '/');
-    size_t length = slash == NULL ? 0 : (size_t)(slash - path);
-    if (length >= sizeof folder) {
-        return ENAMETOOLONG;
-    }
-    text_copy(folder, length + 1, path);
-    int descriptor = open(slash == NULL ? "." : length == 0 ? "/" : folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    g_autofree char *folder = g_path_get_dirname(path);
+    int descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (descriptor < 0) {
         return errno;
     }
@@ -238,17 +247,8 @@ int file_write_sparse(const char *path, const void *content, size_t bytes, uint6
 
 bool file_in_path(const char *name)
 {
-    const char *at = getenv("PATH");
-    while (at != NULL) {
-        char path[4096];
-        int folder = (int)strcspn(at, ":");
-        int length = snprintf(path, sizeof path, "%.*s/%s", folder, at, name);
-        if (length < (int)sizeof path && access(path, X_OK) == 0) {
-            return true;
-        }
-        at = at[folder] == ':' ? at + folder + 1 : NULL;
-    }
-    return false;
+    g_autofree char *path = g_find_program_in_path(name);
+    return path != NULL;
 }
 
 void file_last_line(const char *path, char *line, size_t bytes_max)
@@ -310,19 +310,7 @@ void text_shell_word(char *copy, size_t bytes_max, const char *text)
 
 bool parse_number(const char *text, uint64_t least, uint64_t most, uint64_t *number)
 {
-    uint64_t value = 0;
-    size_t digits = 0;
-    for (; text[digits] >= '0' && text[digits] <= '9'; digits++) {
-        if (digits == 19) {
-            return false;
-        }
-        value = value * 10 + (uint64_t)(text[digits] - '0');
-    }
-    if (digits == 0 || text[digits] != 0 || value < least || value > most) {
-        return false;
-    }
-    *number = value;
-    return true;
+    return least <= most && g_ascii_string_to_unsigned(text, 10, least, most, number, NULL);
 }
 
 void format_hex(const uint8_t *data, size_t bytes, char *text)

@@ -47,6 +47,9 @@ MUST_CHECK int file_write_sparse(const char *path, const void *content, size_t b
  * errno value. */
 MUST_CHECK int file_keep_name(const char *path);
 
+/* Remove as much as possible of `path` and all below it. No symbolic link is followed. */
+void file_remove_tree(const char *path);
+
 /* Do both paths exist, and lead to the same file or directory? */
 MUST_CHECK bool file_is_same(const char *one, const char *other);
 

@@ -1,36 +1,15 @@
 #include "cluster-sim/command/base/names.h"
 
+#include <glib.h>
 #include <stdint.h>
 #include <string.h>
 
 size_t name_character_bytes(const char *name)
 {
-    const unsigned char *text = (const unsigned char *)name;
-    static const struct {
-        unsigned char first, last; /* of the first byte */
-        unsigned char least, most; /* of the second one; the others are 80 to bf */
-        size_t bytes;
-    } forms[] = {
-        {0x01, 0x7f, 0, 0, 1},       {0xc2, 0xdf, 0x80, 0xbf, 2}, {0xe0, 0xe0, 0xa0, 0xbf, 3},
-        {0xe1, 0xec, 0x80, 0xbf, 3}, {0xed, 0xed, 0x80, 0x9f, 3}, {0xee, 0xef, 0x80, 0xbf, 3},
-        {0xf0, 0xf0, 0x90, 0xbf, 4}, {0xf1, 0xf3, 0x80, 0xbf, 4}, {0xf4, 0xf4, 0x80, 0x8f, 4},
-    };
-    for (size_t form = 0; form < sizeof forms / sizeof forms[0]; form++) {
-        if (text[0] < forms[form].first || text[0] > forms[form].last) {
-            continue;
-        }
-        size_t bytes = forms[form].bytes;
-        if (bytes > 1 && (text[1] < forms[form].least || text[1] > forms[form].most)) {
-            return 0;
-        }
-        for (size_t at = 2; at < bytes; at++) {
-            if ((text[at] & 0xc0) != 0x80) {
-                return 0;
-            }
-        }
-        return bytes;
-    }
-    return 0;
+    const gunichar character = g_utf8_get_char_validated(name, -1);
+    return character != 0 && g_unichar_validate(character)
+               ? (size_t)g_unichar_to_utf8(character, NULL)
+               : 0;
 }
 
 bool name_to_world(const char *name, char *to, size_t bytes_max)

@@ -1,5 +1,6 @@
 #include "cluster-sim/command/base/plain.h"
 
+#include <glib.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -18,40 +19,16 @@ struct line {
 /* Take one character off the text. What is none counts as one byte. */
 static uint32_t take_character(const char **at, const char *end)
 {
-    const unsigned char *bytes = (const unsigned char *)*at;
-    static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
-    unsigned more = bytes[0] >= 0xf0 ? 3 : bytes[0] >= 0xe0 ? 2 : bytes[0] >= 0xc0 ? 1 : 0;
-    uint32_t character = more == 0 ? bytes[0] : bytes[0] & (0x3fu >> more);
-    (*at)++;
-    if (bytes[0] < 0x80) {
-        return character;
+    const char *first = (*at)++;
+    if ((unsigned char)*first < 0x80) {
+        return (uint32_t)*first;
     }
-    for (unsigned number = 1; number <= more; number++) {
-        if (end - *at < (ptrdiff_t)number || (bytes[number] & 0xc0) != 0x80) {
-            return UNKNOWN;
-        }
-        character = character << 6 | (bytes[number] & 0x3fu);
-    }
-    if (more == 0 || character < least[more] || character > 0x10ffff ||
-        (character >= 0xd800 && character < 0xe000)) {
+    const gunichar character = g_utf8_get_char_validated(first, end - first);
+    if (!g_unichar_validate(character)) {
         return UNKNOWN;
     }
-    *at += more;
+    *at = g_utf8_next_char(first);
     return character;
-}
-
-static size_t put_character(char *text, uint32_t character)
-{
-    if (character < 0x80) {
-        text[0] = (char)character;
-        return 1;
-    }
-    size_t more = character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
-    for (size_t number = more; number > 0; number--, character >>= 6) {
-        text[number] = (char)(0x80 | (character & 0x3f));
-    }
-    text[0] = (char)((0xff00 >> (more + 1) & 0xff) | character);
-    return more + 1;
 }
 
 /* Controls of terminals, and those that turn the direction of what follows. */
@@ -153,7 +130,8 @@ void plain_print(FILE *output, const char *margin, const char *text, size_t byte
         fputs(margin, output);
         for (size_t number = 0; number < line.length; number++) {
             char character[4];
-            fwrite(character, 1, put_character(character, line.characters[number]), output);
+            fwrite(character, 1, (size_t)g_unichar_to_utf8(line.characters[number], character),
+                   output);
         }
         fputc('\n', output);
     }
@@ -167,7 +145,7 @@ size_t plain_line(char *line, size_t characters_max, const char *text, size_t by
     take_line(&whole, &at, text + bytes);
     for (; count < whole.length && count < characters_max; count++) {
         uint32_t character = whole.characters[count];
-        used += put_character(line + used, character == '\t' ? ' ' : character);
+        used += (size_t)g_unichar_to_utf8(character == '\t' ? ' ' : character, line + used);
     }
     line[used] = 0;
     return count;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compose/identity.h"
@@ -38,19 +39,12 @@ static json_t *read_identity(const char *path, const char *profiles)
     return identity;
 }
 
-static bool is_same_file(const char *one, const char *other)
-{
-    struct stat first, second;
-    return stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_dev == second.st_dev &&
-           first.st_ino == second.st_ino;
-}
-
 static bool is_recorded_path(const json_t *record, const char *path)
 {
     char file[2 * PATH_MAX];
     const char *directory = member_text(record, "directory");
     (void)snprintf(file, sizeof file, "%s/%s", directory, member_text(record, "file"));
-    return *directory != 0 && (is_same_file(path, directory) || is_same_file(path, file));
+    return *directory != 0 && (file_is_same(path, directory) || file_is_same(path, file));
 }
 
 /* The project's own file counts even if it needs variables that `up` had and `down` lacks. */

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/compose/file/dotenv.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,15 +24,6 @@ static char *take_until(struct scan *scan, const char *ends)
     const size_t bytes = strcspn(scan->at, ends);
     scan->at += bytes;
     return reader_copy(scan->place.reader, scan->at - bytes, bytes);
-}
-
-static char *trim_end(char *text)
-{
-    size_t bytes = strlen(text);
-    while (bytes > 0 && isspace((unsigned char)text[bytes - 1])) {
-        text[--bytes] = 0;
-    }
-    return text;
 }
 
 /* Decode an escape between double quotes; `at` follows the backslash. Returns the rest. */
@@ -104,7 +96,7 @@ static const char *take_value(struct scan *scan)
     if (comment != NULL) {
         *comment = 0;
     }
-    return interpolate_text(&scan->place, scan->values, trim_end(value));
+    return interpolate_text(&scan->place, scan->values, g_strchomp(value));
 }
 
 /* NULL: it is invalid. */
@@ -118,7 +110,7 @@ static const char *take_name(struct scan *scan)
     if (exported != NULL && isblank((unsigned char)*exported)) {
         scan->at = exported + strspn(exported, BLANKS);
     }
-    const char *name = trim_end(take_until(scan, "=:\n"));
+    const char *name = g_strchomp(take_until(scan, "=:\n"));
     for (const char *at = name; *at != 0; at++) {
         if ((unsigned char)*at < 0x80 && strchr(TEXT_ALPHANUMERIC "_.-[]", *at) == NULL) {
             return NULL;

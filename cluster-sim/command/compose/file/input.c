@@ -1,7 +1,7 @@
 #include "cluster-sim/command/compose/file/input.h"
 
 #include <errno.h>
-#include <iconv.h>
+#include <glib.h>
 #include <limits.h>
 #include <string.h>
 
@@ -48,17 +48,8 @@ const char *input_path(const struct item *item, const char *path)
 
 static char *from_utf16(struct reader *reader, char *data, size_t *bytes)
 {
-    size_t room = 2 * *bytes;
-    char *text = reader_allocate(reader, room + 1);
-    char *end = text;
-    iconv_t converter = iconv_open("UTF-8", "UTF-16");
-    if (converter == (iconv_t)-1) {
-        return NULL;
-    }
-    const bool converted = iconv(converter, &data, bytes, &end, &room) != (size_t)-1;
-    iconv_close(converter);
-    *bytes = (size_t)(end - text);
-    return converted ? text : NULL;
+    char *text = g_convert(data, (gssize)*bytes, "UTF-8", "UTF-16", NULL, bytes, NULL);
+    return text == NULL ? NULL : reader_keep(reader, text, *bytes);
 }
 
 static void normalize(char *text)

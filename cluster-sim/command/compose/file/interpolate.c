@@ -1,6 +1,7 @@
 #include "cluster-sim/command/compose/file/interpolate.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +25,7 @@ const char *interpolate_lookup(const struct item *place, const json_t *further, 
     if (!json_is_string(value) || !item_spend(place, json_string_length(value))) {
         return NULL;
     }
-    if (!text_is_utf8(json_string_value(value))) {
+    if (!g_utf8_validate(json_string_value(value), -1, NULL)) {
         item_error(place, "the variable %.64s is not UTF-8; convert its value", name);
         return "";
     }

@@ -1,6 +1,7 @@
 #include "cluster-sim/command/compose/file/locate.h"
 
 #include <errno.h>
+#include <glib.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,12 +18,6 @@ static const char *const file_names[] = {"compose.yaml", "compose.yml", "docker-
 static const char *const override_names[] = {"compose.override.yml", "compose.override.yaml",
                                              "docker-compose.override.yml",
                                              "docker-compose.override.yaml", NULL};
-
-static bool is_directory(const char *path)
-{
-    struct stat about;
-    return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
-}
 
 /* The file `name` in `directory`. A relative path stays relative, for short messages. */
 static struct item *file_in(const struct item *files, const char *directory, const char *name)
@@ -65,7 +60,7 @@ static void load_variables(const struct item *files, const char *directory,
     const struct item *usual = file_in(files, directory, ".env");
     const char *disabled = setting(files, "COMPOSE_DISABLE_ENV_FILE", "0");
     if (named->count == 0 && !text_is_among(disabled, "1, true, True, TRUE") &&
-        !is_directory(usual->file)) {
+        !g_file_test(usual->file, G_FILE_TEST_IS_DIR)) {
         dotenv_load(usual, &(struct dotenv_file){.path = usual->file}, values);
     }
     json_object_update_missing(files->reader->variables, values);
@@ -143,9 +138,9 @@ struct item *locate_files(struct reader *reader, const struct project_source *so
     }
     add_each(files, source->files);
     const bool are_named = files->count > 0;
-    if (source->directory != NULL && !is_directory(start)) {
+    if (source->directory != NULL && !g_file_test(start, G_FILE_TEST_IS_DIR)) {
         item_error(files, "it is not a directory; correct --project-directory");
-    } else if (!are_named && is_directory(start)) {
+    } else if (!are_named && g_file_test(start, G_FILE_TEST_IS_DIR)) {
         load_variables(files, start, env_files); /* they may set COMPOSE_FILE */
         add_listed(files, start, setting(files, "COMPOSE_FILE", ""),
                    setting(files, "COMPOSE_PATH_SEPARATOR", ":"));
@@ -166,7 +161,7 @@ struct item *locate_files(struct reader *reader, const struct project_source *so
     }
     files->file = files->first->file;
     files->line = 1;
-    if (!text_is_utf8(files->directory)) {
+    if (!g_utf8_validate(files->directory, -1, NULL)) {
         item_error(files, "the path of its directory is not UTF-8; rename the directory");
     }
     return reader_failed(reader) ? NULL : files;

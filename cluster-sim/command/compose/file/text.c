@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "cluster-sim/command/base/names.h"
-
 bool text_is_among(const char *text, const char *choices)
 {
     while (*choices != 0) {
@@ -19,18 +17,6 @@ bool text_is_among(const char *text, const char *choices)
 bool text_consists_of(const char *text, const char *characters)
 {
     return *text != 0 && text[strspn(text, characters)] == 0;
-}
-
-bool text_is_utf8(const char *text)
-{
-    while (*text != 0) {
-        const size_t bytes = name_character_bytes(text);
-        if (bytes == 0) {
-            return false;
-        }
-        text += bytes;
-    }
-    return true;
 }
 
 const char *text_after(const char *text, const char *prefix)

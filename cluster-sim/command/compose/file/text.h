@@ -12,7 +12,6 @@
 bool text_is_among(const char *text, const char *choices);
 /* Is it not empty, and made only of `characters`? */
 bool text_consists_of(const char *text, const char *characters);
-bool text_is_utf8(const char *text);
 
 /* What follows `prefix`; NULL if the text does not start with it. */
 const char *text_after(const char *text, const char *prefix);

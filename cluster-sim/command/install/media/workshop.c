@@ -1,7 +1,6 @@
 #include "cluster-sim/command/install/media/workshop.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +10,7 @@
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/limits.h"
-
-enum { FILES_OPEN_MAX = 16 };
+#include "cluster-sim/command/nodes/create.h"
 
 /* Each comes from a different package; without one, GRUB silently builds an incomplete image. */
 enum outcome workshop_check_tools(const char *const *programs, const char *product)
@@ -42,12 +40,7 @@ int workshop_open(struct workshop *workshop, const char *parent)
     if (snprintf(workshop->path, PATH_MAX, "%s/.eidolon-image-XXXXXX", parent) >= PATH_MAX) {
         return ENAMETOOLONG;
     }
-    sigset_t interrupts;
-    sigemptyset(&interrupts);
-    sigaddset(&interrupts, SIGINT);
-    sigaddset(&interrupts, SIGTERM);
-    sigaddset(&interrupts, SIGHUP);
-    sigprocmask(SIG_BLOCK, &interrupts, &workshop->mask_before);
+    create_block_interrupts(&workshop->mask_before);
     if (mkdtemp(workshop->path) != NULL) {
         return 0;
     }
@@ -103,16 +96,8 @@ enum outcome workshop_run(const struct workshop *workshop, const char *const *ar
                         why[0] != 0 ? why : "it printed nothing");
 }
 
-static int remove_one(const char *path, const struct stat *about, int kind, struct FTW *place)
-{
-    (void)about;
-    (void)kind;
-    (void)place;
-    return remove(path) == 0 ? 0 : errno;
-}
-
 void workshop_close(struct workshop *workshop)
 {
-    nftw(workshop->path, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS);
+    file_remove_tree(workshop->path);
     sigprocmask(SIG_SETMASK, &workshop->mask_before, NULL);
 }

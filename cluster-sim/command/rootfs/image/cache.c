@@ -54,18 +54,6 @@ static const char *path_of(const struct cache *cache, const char *directory, con
 
 /* --- Removing --- */
 
-static int remove_file(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-    (void)status, (void)type, (void)walk;
-    (void)remove(path);
-    return 0;
-}
-
-static void remove_tree(const char *path)
-{
-    (void)nftw(path, remove_file, WALK_DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
-}
-
 struct cached_file {
     const char *name;
     time_t used;
@@ -180,9 +168,9 @@ void cache_close(struct cache *cache)
     }
     /* If it was deleted, its path may lead to a new one, which this lock does not cover. */
     const bool exists = access(cache->work, F_OK) == 0;
-    remove_tree(cache->is_temporary ? cache->path : cache->work);
+    file_remove_tree(cache->is_temporary ? cache->path : cache->work);
     if (exists && !cache->is_temporary && flock(cache->directory, LOCK_EX | LOCK_NB) == 0) {
-        remove_tree(path_of(cache, WORK, "", path));
+        file_remove_tree(path_of(cache, WORK, "", path));
         evict(cache, BLOBS);
         evict(cache, NAMES);
     }
@@ -235,7 +223,7 @@ uint64_t cache_bytes(const struct cache *cache)
 
 void cache_clear_work(const struct cache *cache)
 {
-    remove_tree(cache->work);
+    file_remove_tree(cache->work);
     (void)mkdir(cache->work, 0700);
 }
 
@@ -301,7 +289,7 @@ bool cache_verify_blob(const struct cache *cache, const struct digest *digest)
         file_unmap(data, bytes);
     }
     if (!is_intact) {
-        remove_tree(path);
+        file_remove_tree(path);
     }
     return is_intact;
 }

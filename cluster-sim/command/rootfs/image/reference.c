@@ -1,6 +1,7 @@
 #include "cluster-sim/command/rootfs/image/reference.h"
 
 #include <arpa/inet.h>
+#include <glib.h>
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,11 +22,6 @@
 #define DIGEST "@sha256:[0-9a-f]{64}"
 #define NAME "^(" HOST "/)?" COMPONENT "(/" COMPONENT ")*(" TAG ")?(" DIGEST ")?$"
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool is_name(const char *text)
 {
     regex_t pattern;
@@ -39,7 +35,7 @@ static bool is_name(const char *text)
 
 static bool is_archive(const char *text)
 {
-    return starts_with(text, "docker-archive:") || starts_with(text, "oci-archive:");
+    return g_str_has_prefix(text, "docker-archive:") || g_str_has_prefix(text, "oci-archive:");
 }
 
 /* Of TRANSPORT:PATH[:IMAGE]. */
@@ -52,14 +48,15 @@ static void find_path(const char *text, const char *directory, char path[2 * PAT
 
 bool reference_has_transport(const char *text, const char *directory)
 {
-    if (starts_with(text, "oci:") || starts_with(text, "dir:")) {
+    if (g_str_has_prefix(text, "oci:") || g_str_has_prefix(text, "dir:")) {
         char path[2 * PATH_MAX];
         struct stat status;
         find_path(text, directory, path);
         return !is_name(text) || (stat(path, &status) == 0 && S_ISDIR(status.st_mode));
     }
-    return starts_with(text, REGISTRY) || is_archive(text) || starts_with(text, "docker-daemon:") ||
-           starts_with(text, "containers-storage:");
+    return g_str_has_prefix(text, REGISTRY) || is_archive(text) ||
+           g_str_has_prefix(text, "docker-daemon:") ||
+           g_str_has_prefix(text, "containers-storage:");
 }
 
 static bool is_loopback(const char *host)
@@ -67,7 +64,7 @@ static bool is_loopback(const char *host)
     char name[IMAGE_NAME_BYTES_MAX + 1];
     struct in_addr address;
     text_copy(name, strcspn(host, ":") + 1, host);
-    return strcmp(name, "localhost") == 0 || starts_with(host, "[::1]") ||
+    return strcmp(name, "localhost") == 0 || g_str_has_prefix(host, "[::1]") ||
            (inet_pton(AF_INET, name, &address) == 1 &&
             ntohl(address.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET);
 }
@@ -77,8 +74,9 @@ static void complete_name(const char *name, struct reference *reference)
 {
     char host[IMAGE_NAME_BYTES_MAX + 1] = HUB;
     const size_t first = strcspn(name, "/");
-    if (name[first] == '/' && (strcspn(name, ".:") < first || starts_with(name, "localhost/"))) {
-        text_copy(host, first + 1, starts_with(name, "index." HUB "/") ? HUB : name);
+    if (name[first] == '/' &&
+        (strcspn(name, ".:") < first || g_str_has_prefix(name, "localhost/"))) {
+        text_copy(host, first + 1, g_str_has_prefix(name, "index." HUB "/") ? HUB : name);
         name += first + 1;
     }
     const bool is_official = strcmp(host, HUB) == 0 && strchr(name, '/') == NULL;
@@ -99,7 +97,7 @@ const char *reference_parse(const char *text, const char *directory, struct refe
     if (strlen(text) >= sizeof reference->text) {
         return fault("its name has more than %zu bytes", sizeof reference->text - 1);
     }
-    if (starts_with(text, REGISTRY)) {
+    if (g_str_has_prefix(text, REGISTRY)) {
         text += strlen(REGISTRY);
     } else if (reference_has_transport(text, directory)) {
         text_copy(reference->text, sizeof reference->text, text);
