@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 
 #define MS_NS 1000000ull
@@ -172,14 +173,12 @@ void node_arp_command(struct node *node, const struct node_answer *answer, const
     struct node_arp *arp = &node->arp;
     uint8_t address[ADDRESS_BYTES];
     for (unsigned at = 0; at < ADDRESS_BYTES; at++) {
-        char *end;
-        const unsigned long number = strtoul(text, &end, 10);
-        if (*text < '0' || *text > '9' || number > UINT8_MAX || *end != "..."[at]) {
+        uint64_t number;
+        if (!decimal_take(&text, UINT8_MAX, "..."[at], &number)) {
             node_fail(answer, STATUS_INVALID, "arp takes an IPv4 address");
             return;
         }
         address[at] = (uint8_t)number;
-        text = end + 1;
     }
     if (arp->network == NULL) {
         node_fail(answer, STATUS_REFUSED, "this node is on a private network");

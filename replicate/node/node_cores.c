@@ -4,6 +4,7 @@
 
 #include "include/abi_paging.h"
 #include "include/event.h"
+#include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/epoch_size.h"
 
@@ -124,9 +125,8 @@ void node_cores_report(const struct node *node, const struct node_answer *answer
 
 void node_cores_hold(struct node *node, const struct node_answer *answer, const char *argument)
 {
-    char *end;
-    const unsigned long hold_ms = strtoul(argument, &end, 10);
-    if (*argument < '0' || *argument > '9' || *end != '\0' || hold_ms > CORES_HOLD_MS_MAX) {
+    uint64_t hold_ms;
+    if (!decimal_parse(argument, CORES_HOLD_MS_MAX, &hold_ms)) {
         node_fail(answer, STATUS_INVALID, "hold-core takes 0 to 3600000 milliseconds");
     } else if (node->machine->cores == NULL) {
         node_fail(answer, STATUS_UNSUPPORTED, "this node has only one core");

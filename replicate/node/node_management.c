@@ -9,6 +9,7 @@
 #include "include/machine_cores.h"
 #include "include/management.h"
 #include "include/release.h"
+#include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/image_locks.h"
 
@@ -427,10 +428,10 @@ static void command_probe_begin(struct node *node, const struct node_answer *ans
         node_fail(answer, STATUS_INVALID, "probe takes a name and a number of samples");
         return;
     }
-    char name[16], *end; /* longer than any probe's */
+    char name[16]; /* longer than any probe's */
     snprintf(name, sizeof name, "%.*s", (int)(count - arguments), arguments);
-    unsigned long samples = strtoul(count + 1, &end, 10);
-    enum status status = *end == '\0' ? node_probe_begin(node, name, samples) : STATUS_INVALID;
+    uint64_t samples;
+    enum status status = decimal_parse(count + 1, UINT64_MAX, &samples) ? node_probe_begin(node, name, samples) : STATUS_INVALID;
     if (status == STATUS_OK) {
         node_say(answer, "ok");
     } else {
@@ -440,9 +441,8 @@ static void command_probe_begin(struct node *node, const struct node_answer *ans
 
 static void command_dirty_age(struct node *node, const struct node_answer *answer, const char *argument)
 {
-    char *end;
-    unsigned long age_us = strtoul(argument, &end, 10);
-    if (*argument < '0' || *argument > '9' || *end != '\0' || world_set_dirty_age(node->world, age_us) != STATUS_OK) {
+    uint64_t age_us;
+    if (!decimal_parse(argument, UINT64_MAX, &age_us) || world_set_dirty_age(node->world, age_us) != STATUS_OK) {
         node_fail(answer, STATUS_INVALID, "dirty-age takes 100 to 10000000 microseconds, or 0");
         return;
     }
@@ -451,15 +451,13 @@ static void command_dirty_age(struct node *node, const struct node_answer *answe
 
 static void command_keep_checkpoint(struct node *node, const struct node_answer *answer, const char *text)
 {
-    char *end;
-    uint64_t kept = 0;
+    uint64_t epoch, kept = 0;
     if (strcmp(text, "none") == 0) {
         node_keep_nothing(node);
         node_say(answer, "ok");
         return;
     }
-    unsigned long long epoch = strtoull(text, &end, 10);
-    if (*text < '0' || *text > '9' || *end != '\0' || epoch == 0) {
+    if (!decimal_parse(text, UINT64_MAX, &epoch) || epoch == 0) {
         node_fail(answer, STATUS_INVALID, "keep-checkpoint takes an epoch from 1 on, or none");
         return;
     }
@@ -481,16 +479,13 @@ static void command_leave(struct node *node, const struct node_answer *answer)
 
 static void command_time_server(struct node *node, const struct node_answer *answer, const char *text)
 {
-    unsigned long numbers[5] = {0};
+    uint64_t numbers[5] = {0};
     bool none = strcmp(text, "none") == 0;
     for (unsigned i = 0; i < 5 && !none; i++) {
-        char *end;
-        numbers[i] = *text >= '0' && *text <= '9' ? strtoul(text, &end, 10) : ULONG_MAX;
-        if (numbers[i] > (i < 4 ? 255u : 65535u) || *end != "...:"[i]) {
+        if (!decimal_take(&text, i < 4 ? UINT8_MAX : UINT16_MAX, "...:"[i], &numbers[i])) {
             node_fail(answer, STATUS_INVALID, "time-server takes ADDRESS:PORT, or none");
             return;
         }
-        text = end + 1;
     }
     const uint8_t address[4] = {(uint8_t)numbers[0], (uint8_t)numbers[1], (uint8_t)numbers[2],
                                 (uint8_t)numbers[3]};
@@ -571,9 +566,8 @@ void node_fail_not_host(const struct node *node, const struct node_answer *answe
 
 static void command_move(struct node *node, const struct node_answer *answer, const char *argument)
 {
-    char *end;
-    unsigned long target = strtoul(argument, &end, 10);
-    if (*argument < '0' || *argument > '9' || *end != '\0') {
+    uint64_t target;
+    if (!decimal_parse(argument, UINT64_MAX, &target)) {
         node_fail(answer, STATUS_INVALID, "move takes a node number");
         return;
     }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_clock.h"
 
@@ -167,9 +168,8 @@ void node_wall_clock_suspended(struct node *node, const struct node_answer *answ
                                const char *seconds)
 {
     struct node_wall_clock *wall = &node->clock.wall;
-    char *end;
-    const unsigned long long count = strtoull(seconds, &end, 10);
-    if (*seconds < '0' || *seconds > '9' || *end != '\0' || count > INT32_MAX) {
+    uint64_t count;
+    if (!decimal_parse(seconds, INT32_MAX, &count)) {
         node_fail(answer, STATUS_INVALID, "time-suspended takes a number of seconds");
         return;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "include/management.h"
+#include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/store_inspect.h"
 #include "replicate/world/crash_points.h"
@@ -84,29 +85,15 @@ void keeper_say_status(const struct node *node, const struct node_answer *answer
     }
 }
 
-/* Decimal digits alone, and no more than `most`. */
-static bool read_number(const char *text, uint64_t most, uint64_t *out)
-{
-    uint64_t number = 0;
-    for (const char *at = text; *at != '\0'; at++) {
-        if (*at < '0' || *at > '9' || number > (most - (uint64_t)(*at - '0')) / 10) {
-            return false;
-        }
-        number = number * 10 + (uint64_t)(*at - '0');
-    }
-    *out = number;
-    return *text != '\0';
-}
-
 static bool read_token(const char *text, struct keeper_request *request)
 {
-    return read_number(text, 1ull << 63, &request->token) && request->token != 0;
+    return decimal_parse(text, 1ull << 63, &request->token) && request->token != 0;
 }
 
 static bool read_restore_point(const char *text, struct keeper_request *request)
 {
     uint64_t number = 0;
-    bool good = read_number(text, UINT32_MAX, &number) && number != 0;
+    bool good = decimal_parse(text, UINT32_MAX, &number) && number != 0;
     request->number = (uint32_t)number;
     return good;
 }
@@ -126,7 +113,7 @@ static bool read_retention(char *const *words, struct retention *retention)
 {
     uint64_t every = 0, keep = 0;
     const bool are_numbers =
-        read_number(words[0], UINT32_MAX, &every) && read_number(words[1], UINT32_MAX, &keep);
+        decimal_parse(words[0], UINT32_MAX, &every) && decimal_parse(words[1], UINT32_MAX, &keep);
     *retention = (struct retention){(uint32_t)every, (uint32_t)keep};
     return are_numbers && retention_is_valid(*retention);
 }
@@ -222,7 +209,7 @@ static void command_without_present(struct node *node, const struct node_answer 
 static void command_every(struct node *node, const struct node_answer *answer, const char *text)
 {
     uint64_t every_ms = 0;
-    if (!read_number(text, MOMENTS_EVERY_MS, &every_ms) ||
+    if (!decimal_parse(text, MOMENTS_EVERY_MS, &every_ms) ||
         (every_ms != 0 && every_ms < MOMENTS_EVERY_MS_MIN)) {
         node_fail(answer, STATUS_INVALID, "moments every takes 100 to 600000 ms, or 0");
         return;

@@ -4,6 +4,7 @@
 
 #include "include/hash64.h"
 #include "include/management.h"
+#include "replicate/decimal.h"
 #include "replicate/node/roster/private.h"
 
 enum { LINE_BYTES = MANAGEMENT_ROSTER_LINE_BYTES, BASE64 = sodium_base64_VARIANT_ORIGINAL };
@@ -12,26 +13,15 @@ static_assert(MANAGEMENT_SUSPEND_SPARE_S_MAX <= GROUP_SUSPEND_S_MAX, "the group 
 
 /* --- Commands --- */
 
-/* Parse `prefix` and a decimal number up to `max`. Returns the rest; NULL: `text` is not that. */
-static const char *parse_number(const char *text, const char *prefix, uint64_t max, uint64_t *out)
+/* Parse `verb`, a number up to `max`, and `end`. Returns the rest; NULL: `text` is not that. */
+static const char *parse_verb(const char *text, const char *verb, uint64_t max, char end,
+                              uint64_t *out)
 {
-    if (text == NULL || strncmp(text, prefix, strlen(prefix)) != 0) {
+    if (strncmp(text, verb, strlen(verb)) != 0) {
         return NULL;
     }
-    const char *first = text + strlen(prefix), *at = first;
-    for (*out = 0; *at >= '0' && *at <= '9'; at++) {
-        const uint64_t digit = (uint64_t)(*at - '0');
-        if (*out > (max - digit) / 10) {
-            return NULL;
-        }
-        *out = *out * 10 + digit;
-    }
-    return at != first ? at : NULL;
-}
-
-static bool is_end(const char *rest)
-{
-    return rest != NULL && *rest == '\0';
+    text += strlen(verb);
+    return decimal_take(&text, max, end, out) ? text : NULL;
 }
 
 static void get(const struct node *node, const struct node_answer *answer, size_t offset)
@@ -106,16 +96,16 @@ static void submit(struct node *node, const struct node_answer *answer, uint64_t
 void node_roster_command(struct node *node, const struct node_answer *answer, const char *arguments)
 {
     uint64_t number = 0, offset = 0, generation = 0;
-    const char *after_put = parse_number(arguments, "put ", ROSTER_BYTES - 1, &offset);
-    const char *after_submit = parse_number(arguments, "submit ", UINT64_MAX, &generation);
-    if (after_put != NULL && *after_put == ' ') {
-        put(node, answer, offset, after_put + 1);
-    } else if (is_end(parse_number(after_submit, " ", UINT64_MAX, &number))) {
+    const char *after_put = parse_verb(arguments, "put ", ROSTER_BYTES - 1, ' ', &offset);
+    const char *after_submit = parse_verb(arguments, "submit ", UINT64_MAX, ' ', &generation);
+    if (after_put != NULL) {
+        put(node, answer, offset, after_put);
+    } else if (after_submit != NULL && decimal_parse(after_submit, UINT64_MAX, &number)) {
         submit(node, answer, generation, number);
-    } else if (is_end(parse_number(arguments, "get ", ROSTER_BYTES - 1, &offset))) {
+    } else if (parse_verb(arguments, "get ", ROSTER_BYTES - 1, '\0', &offset) != NULL) {
         get(node, answer, offset);
-    } else if (is_end(parse_number(arguments, "suspend-spare ", MANAGEMENT_SUSPEND_SPARE_S_MAX,
-                                   &number))) {
+    } else if (parse_verb(arguments, "suspend-spare ", MANAGEMENT_SUSPEND_SPARE_S_MAX, '\0',
+                          &number) != NULL) {
         group_suspend_spares(node->group, (uint32_t)number);
         node_say(answer, "ok");
     } else {
