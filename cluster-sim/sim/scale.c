@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster-sim/sim/script.h"
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
@@ -106,13 +107,6 @@ static void run_pass(struct sim *sim, enum sim_value value)
     wait_until(sim, is_at_rest, "a pass");
 }
 
-static void cut_power(struct sim *sim)
-{
-    for (unsigned i = 1; i <= sim->node_count; i++) {
-        sim_crash(&sim->nodes[i], 100 * SIM_MS);
-    }
-}
-
 static void checkpoint_all(struct sim *sim)
 {
     for (unsigned i = 1; i <= sim->node_count; i++) {
@@ -145,7 +139,7 @@ void sim_scattered_run(struct sim *sim)
     }
     wait_until(sim, is_within_pass, "a third of a pass");
     sim->paging.frames = POOL_FRAMES_ENOUGH; /* less than the logs may have changed */
-    cut_power(sim);
+    script_cut_all_power(sim);
     wait_until(sim, is_at_rest, "the recovery");
 }
 
@@ -286,7 +280,7 @@ static void rot_cold_blocks(struct sim *sim, bool rebuilds)
     }
     if (sim->failed == 0 && sim_chance(sim, 50)) { /* it may interrupt a repair */
         sim_run_until(sim, sim->now_ns + sim_below(sim, 400 * SIM_MS));
-        cut_power(sim);
+        script_cut_all_power(sim);
     }
     if (sim_chance(sim, 50)) {
         run_pass(sim, SIM_VALUE_ONE);
@@ -481,9 +475,8 @@ static const struct {
     const char *name;
     void (*begin)(struct sim *sim);
 } operations[] = {
-    {"start", cut_power},           {"failover", fail_over},
-    {"checkpoint", checkpoint_all}, {"restore point", keep_and_rest},
-    {"rewind", rewind_world},
+    {"start", script_cut_all_power},  {"failover", fail_over},  {"checkpoint", checkpoint_all},
+    {"restore point", keep_and_rest}, {"rewind", rewind_world},
 };
 
 enum { OPERATIONS = sizeof operations / sizeof operations[0] };

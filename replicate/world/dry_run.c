@@ -8,16 +8,11 @@
 
 #define NS_PER_MS 1000000ull
 
-static uint64_t now_ns(const struct world *world)
-{
-    return world->machine->now_ns(world->machine->context);
-}
-
 bool dry_run_begin(struct world *world)
 {
     if (world->hosting || world->record.life != WORLD_LIFE_RUNNING || image_is_torn(world->image) ||
-        world->committed == world->dry_runs.epoch || now_ns(world) < world->dry_runs.due_ns ||
-        !world_is_settled(world)) {
+        world->committed == world->dry_runs.epoch ||
+        world_machine_ns(world) < world->dry_runs.due_ns || !world_is_settled(world)) {
         return false;
     }
     *world->before_dry_run = *world;
@@ -60,7 +55,7 @@ static void schedule_next(struct world *world, bool was_cut_short, bool has_miss
         runs->in_series = runs->misses = 0;
         runs->epoch = world->committed;
     }
-    runs->due_ns = now_ns(world) + pause_ms * NS_PER_MS;
+    runs->due_ns = world_machine_ns(world) + pause_ms * NS_PER_MS;
 }
 
 void dry_run_end(struct world *world)

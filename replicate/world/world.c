@@ -123,7 +123,7 @@ static void take_record(struct world *world, const struct world_record *record, 
     world->epoch = world->committed = epoch;
     world->committed_digest = digest;
     world->committed_checks = image_checks(world->image);
-    world->came_ns = world->machine->now_ns(world->machine->context);
+    world->came_ns = world_machine_ns(world);
     if (segments_changed) {
         image_refresh_rights(world->image);
     }
@@ -204,7 +204,7 @@ enum status world_apply_delta(struct world *world, size_t bytes)
 {
     CHECK(!world->hosting);
     CHECK(world_is_settled(world));
-    uint64_t began_ns = world->machine->now_ns(world->machine->context);
+    uint64_t began_ns = world_machine_ns(world);
     struct delta delta;
     enum status status = delta_decode(world->delta_buffer, bytes, world->boot->world_memory_bytes, &delta);
     if (status != STATUS_OK) {
@@ -220,7 +220,7 @@ enum status world_apply_delta(struct world *world, size_t bytes)
         return STATUS_STALE;
     }
     status = world_apply_items(world, delta.items, delta.item_bytes);
-    world->apply_ns += world->machine->now_ns(world->machine->context) - began_ns;
+    world->apply_ns += world_machine_ns(world) - began_ns;
     if (status != STATUS_OK) {
         return status;
     }
@@ -459,7 +459,7 @@ void world_host(struct world *world)
     CHECK(world->flight_count == 0);
     CHECK(!image_is_torn(world->image));
     CHECK(world_is_settled(world));
-    uint64_t now = world->machine->now_ns(world->machine->context);
+    uint64_t now = world_machine_ns(world);
     bool ran_here = world->record.host_node == world->boot->node_number;
     uint32_t kind = ran_here && !world->hosted_before ? ABI_RESUME_POWER : ABI_RESUME_TAKEOVER;
     world->hosting = true;
@@ -515,7 +515,7 @@ void world_step_down(struct world *world)
         image_refresh_rights(world->image);
     }
     /* The clocks go on: whoever hosts next has them, too. */
-    uint64_t now = world->machine->now_ns(world->machine->context);
+    uint64_t now = world_machine_ns(world);
     world->came_ns = now - (world_clock_at(&world->clock, now) - world->record.clock_ns);
     world->clock.epoch = world->committed;
 }
@@ -591,12 +591,12 @@ uint8_t *world_registers(struct world *world)
 
 uint64_t world_clock_ns(const struct world *world)
 {
-    return world_clock_at(&world->clock, world->machine->now_ns(world->machine->context));
+    return world_clock_at(&world->clock, world_machine_ns(world));
 }
 
 uint64_t world_wall_clock_ns(const struct world *world)
 {
-    return world_clock_wall_at(&world->clock, world->machine->now_ns(world->machine->context));
+    return world_clock_wall_at(&world->clock, world_machine_ns(world));
 }
 
 void world_time(const struct world *world, uint64_t at_ns, struct world_time *out)

@@ -63,7 +63,7 @@ static bool call_wait(struct world *world, const uint64_t arguments[4], uint64_t
 void world_wait_for_room(struct world *world)
 {
     world->blocked = world->freeze_asked = true;
-    world->blocked_ns = world->machine->now_ns(world->machine->context);
+    world->blocked_ns = world_machine_ns(world);
 }
 
 /* Give `bytes` bytes to the world. False: a page or room is lacking; the world waits and repeats the call. */

@@ -92,7 +92,7 @@ static void log_report(const struct world *world, const char *text)
 
 static uint64_t report(struct world *world, char *text, size_t bytes)
 {
-    const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    const uint64_t now_ns = world_machine_ns(world);
     if (world->reports == 0 || now_ns - world->reports_since_ns >= MINUTE_NS) {
         world->reports_since_ns = now_ns;
         world->reports = 0;
@@ -125,7 +125,7 @@ bool world_report(struct world *world, const uint64_t arguments[4], uint64_t *re
 
 static void log_stall(struct world *world)
 {
-    const uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    const uint64_t now_ns = world_machine_ns(world);
     if (world->is_dry_run || now_ns - world->stall_logged_ns < STALL_LOG_PAUSE_NS) {
         return;
     }

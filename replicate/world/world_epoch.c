@@ -13,11 +13,6 @@
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 
-static uint64_t now_ns(const struct world *world)
-{
-    return world->machine->now_ns(world->machine->context);
-}
-
 static uint64_t ms(uint64_t count)
 {
     return count * 1000000u;
@@ -36,7 +31,7 @@ bool world_has_room(const struct world *world)
 void world_mark_dirty(struct world *world)
 {
     if (world->dirty_since_ns == 0) {
-        world->dirty_since_ns = now_ns(world) | 1;
+        world->dirty_since_ns = world_machine_ns(world) | 1;
     }
 }
 
@@ -159,7 +154,7 @@ static uint64_t age_due_ns(const struct world *world, bool waiting)
 
 void world_note_wake(struct world *world)
 {
-    world->woke_ns = now_ns(world);
+    world->woke_ns = world_machine_ns(world);
     if (!output_pending(world)) {
         world->gathers_since_ns = world->woke_ns;
     }
@@ -228,7 +223,7 @@ static void freeze_epoch(struct world *world)
 {
     struct flight *flight = world_flight(world, world->flight_count);
     uint64_t epoch = world->epoch + 1;
-    flight->frozen_ns = now_ns(world);
+    flight->frozen_ns = world_machine_ns(world);
     flight->capture_ns = flight->seal_ns = 0;
     world_outage_store(world);
     world_write_progress(world);
@@ -260,7 +255,7 @@ static void freeze_epoch(struct world *world)
     world->heard = false;
     world->freeze_asked = false;
     unblock(world, flight->frozen_ns);
-    world->last_freeze_ns = world->gathers_since_ns = now_ns(world);
+    world->last_freeze_ns = world->gathers_since_ns = world_machine_ns(world);
     histogram_add(&world->times.freeze, world->last_freeze_ns - flight->frozen_ns);
 }
 
@@ -268,10 +263,10 @@ static void freeze_epoch(struct world *world)
 
 static void capture_step(struct world *world, struct flight *flight)
 {
-    uint64_t began_ns = now_ns(world);
+    uint64_t began_ns = world_machine_ns(world);
     uint32_t pages = has_programs(world) ? CAPTURE_STEP_PAGES_PROGRAMS : CAPTURE_STEP_PAGES;
     bool captured = image_capture_step(world->image, pages);
-    flight->capture_ns += now_ns(world) - began_ns;
+    flight->capture_ns += world_machine_ns(world) - began_ns;
     if (!captured) {
         return;
     }
@@ -301,10 +296,10 @@ void world_finish_capture(struct world *world)
 
 static void seal_part(struct world *world, struct flight *flight)
 {
-    uint64_t began_ns = now_ns(world);
+    uint64_t began_ns = world_machine_ns(world);
     world_parts_seal_next(world);
     world->part_sealed = true;
-    flight->seal_ns += now_ns(world) - began_ns;
+    flight->seal_ns += world_machine_ns(world) - began_ns;
 }
 
 static void submit_part(struct world *world, struct flight *flight)
@@ -320,7 +315,7 @@ static void submit_part(struct world *world, struct flight *flight)
     if (world->parts_submitted == world->parts) {
         flight->state = FLIGHT_COMMITTING;
         if (world->size.may_grow && world->gathers_since_ns == world->last_freeze_ns) {
-            world->gathers_since_ns = now_ns(world); /* it has hardly run since the freeze */
+            world->gathers_since_ns = world_machine_ns(world); /* it has hardly run since the freeze */
         }
         histogram_add(&world->times.seal, flight->seal_ns);
     }
@@ -345,7 +340,7 @@ static bool work_pending(const struct world *world)
 
 static bool is_up_to_date(const struct world *world)
 {
-    return world->flight_count == 0 && freeze_due_ns(world) > now_ns(world) &&
+    return world->flight_count == 0 && freeze_due_ns(world) > world_machine_ns(world) &&
            world->ops.has_majority(world->ops.context);
 }
 
@@ -360,9 +355,9 @@ void world_tick(struct world *world)
     if (world->record.life == WORLD_LIFE_RUNNING && !world->paused) {
         world_deliver_frames(world);
     }
-    epoch_size_review(world, now_ns(world));
+    epoch_size_review(world, world_machine_ns(world));
     world_outage_update(world, world_outage_is_limited(world) && is_up_to_date(world));
-    if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= now_ns(world) &&
+    if (!world->freezes_held && pipeline_has_room(world) && freeze_due_ns(world) <= world_machine_ns(world) &&
         log_has_room(world) && world_cores_save(world)) {
         freeze_epoch(world);
     }
@@ -397,7 +392,7 @@ uint64_t world_deadline_ns(const struct world *world)
     if (!world->hosting) {
         return UINT64_MAX;
     }
-    uint64_t now = now_ns(world);
+    uint64_t now = world_machine_ns(world);
     bool runnable = world_runnable(world);
     if (work_pending(world)) {
         return runnable ? now + CAPTURE_SLICE_US * 1000u : 0;
@@ -467,7 +462,7 @@ void world_epoch_committed(struct world *world, uint64_t epoch)
     world_outage_update(world, true);
     gate_release_epoch(world->gate, epoch);
     image_commit(world->image);
-    uint64_t took_ns = now_ns(world) - oldest->frozen_ns;
+    uint64_t took_ns = world_machine_ns(world) - oldest->frozen_ns;
     unblock(world, oldest->frozen_ns + took_ns);
     world->commit_ns = (3 * world->commit_ns + took_ns) / 4;
     histogram_add(&world->times.commit, took_ns);

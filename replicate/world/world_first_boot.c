@@ -158,7 +158,7 @@ static void bear(struct world *world, uint32_t abi, uint64_t wall_ns)
     world->resumed = 1;
     world->progress_written = world->console_progress_written = 0;
     world->receive_produced = 0;
-    uint64_t now_ns = world->machine->now_ns(world->machine->context);
+    uint64_t now_ns = world_machine_ns(world);
     world_clock_set(&world->clock, now_ns, 1, wall_ns, world->committed);
     gate_resume(world->gate, 0, 0);
     bool loaded = abi <= ABI_VERSION && (abi != ABI_VERSION_OLDEST || record->memory_bytes <= ABI_WORLD_BYTES_MAX_OLDEST) && world_rules_add_fixed_segments(record) && load_elf(world, &entry, &end);

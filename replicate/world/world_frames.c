@@ -15,11 +15,6 @@ struct queued_frame {
 static_assert(sizeof(struct queued_frame) + ABI_FRAME_BYTES_MAX <= ABI_FRAME_SLOT_BYTES,
               "the room behind the ring takes any record");
 
-static uint64_t now_ns(const struct world *world)
-{
-    return world->machine->now_ns(world->machine->context);
-}
-
 static uint32_t record_bytes(size_t frame_bytes)
 {
     return (uint32_t)(offsetof(struct queued_frame, frame) + frame_bytes + 7) & ~7u;
@@ -93,7 +88,7 @@ static void receive(struct world *world, const void *frame, size_t bytes, uint64
         return;
     }
     struct queued_frame *slot = queued_at(world, world->queue_bytes);
-    world->heard_ns = now_ns(world);
+    world->heard_ns = world_machine_ns(world);
     slot->came_ns = world->heard_ns - age_ns;
     slot->bytes = (uint32_t)bytes;
     memcpy(slot->frame, frame, bytes);
@@ -128,7 +123,7 @@ size_t world_frames_take(struct world *world, struct unseen_frame *out)
     }
     const struct queued_frame *oldest = queued_at(world, 0);
     out->epoch = world->left_epoch;
-    out->age_ns = now_ns(world) - oldest->came_ns;
+    out->age_ns = world_machine_ns(world) - oldest->came_ns;
     memcpy(out->frame, oldest->frame, oldest->bytes);
     dequeue(world);
     return FRONT_BYTES + oldest->bytes;
@@ -142,7 +137,7 @@ enum status world_frames_accept(struct world *world, const void *unseen, size_t 
     struct unseen_frame passed;
     memcpy(&passed, unseen, bytes);
     /* It was sent after the resume, which bounds its time on the link. */
-    const uint64_t age_ns = passed.age_ns + (now_ns(world) - world->hosted_ns);
+    const uint64_t age_ns = passed.age_ns + (world_machine_ns(world) - world->hosted_ns);
     if (!world->hosting || passed.epoch != world->outage.resumed_epoch ||
         (world_outage_is_limited(world) && age_ns / 1000000 >= world->outage.page.limit_ms)) {
         world->frames_dropped++;

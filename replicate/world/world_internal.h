@@ -200,4 +200,9 @@ MUST_CHECK enum status world_parts_create(struct world *world);
 /* Sets part_entry and part_body to part `parts_submitted`. Other cores may serve faults in it. */
 void world_parts_seal_next(struct world *world);
 
+static inline uint64_t world_machine_ns(const struct world *world)
+{
+    return world->machine->now_ns(world->machine->context);
+}
+
 #endif

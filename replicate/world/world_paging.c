@@ -48,11 +48,6 @@ struct world_paging {
     struct sample now, recent, older;
 };
 
-static uint64_t now_ns(const struct world *world)
-{
-    return world->machine->now_ns(world->machine->context);
-}
-
 static struct image_facts cache_facts(const struct world *world)
 {
     struct image_facts facts;
@@ -68,7 +63,7 @@ enum status world_paging_create(struct world *world)
     if (world->paging == NULL) {
         return STATUS_NO_MEMORY;
     }
-    world->paging->recent.at_ns = world->paging->older.at_ns = now_ns(world);
+    world->paging->recent.at_ns = world->paging->older.at_ns = world_machine_ns(world);
     return STATUS_OK;
 }
 
@@ -528,7 +523,8 @@ void world_paging_tick(struct world *world, uint64_t at_ns)
     poll_misses(world);
     if (paging->fetch_count > 0 && may_read_ahead(world, at_ns)) {
         poll_fetches(world);
-        paging->fetch_due_ns = at_ns + READ_AHEAD_PACE * replicate_step_ns(at_ns, now_ns(world));
+        paging->fetch_due_ns =
+            at_ns + READ_AHEAD_PACE * replicate_step_ns(at_ns, world_machine_ns(world));
     } else {
         paging->has_work = true;
     }
@@ -553,7 +549,7 @@ uint64_t world_paging_deadline_ns(const struct world *world)
     }
     const bool polls = paging->miss_count + paging->fetch_count > 0 || paging->reported_throttled ||
                        world->awaits == WORLD_AWAITS_FRAMES;
-    return polls ? now_ns(world) + PAGE_SOURCE_RETRY_NS : UINT64_MAX;
+    return polls ? world_machine_ns(world) + PAGE_SOURCE_RETRY_NS : UINT64_MAX;
 }
 
 enum status world_paging_failure(struct world *world, uint32_t *page)
@@ -572,7 +568,7 @@ void world_paging_retry(struct world *world)
 void world_paging_facts(const struct world *world, struct world_paging_facts *out)
 {
     const struct sample *now = &world->paging->now, *then = &world->paging->older;
-    const uint64_t span_ns = now_ns(world) - then->at_ns + 1;
+    const uint64_t span_ns = world_machine_ns(world) - then->at_ns + 1;
     *out = (struct world_paging_facts){
         .misses = now->misses,
         .stalls = world->paging->stalls,
