@@ -58,7 +58,7 @@ struct state_conversion {
     void (*apply)(struct state_memory *memory);
 };
 
-/* Registers a conversion, in the file that owns `struct name`. */
+/* Registers a conversion (objects/world/update/README.md). */
 #define STATE_CONVERSION(form, name, prepare, apply) STATE_CONVERSION_OF(form, name, prepare, apply)
 #define STATE_CONVERSION_OF(form, name, prepare, apply)                                        \
     __attribute__((                                                                            \

@@ -5,7 +5,6 @@
 #include "objects/core/console.h"
 #include "objects/core/state.h"
 #include "objects/core/table.h"
-#include "objects/core/threads_before.h"
 
 struct thread threads[THREADS_STATIC];
 unsigned threads_used;
@@ -221,20 +220,3 @@ struct thread *threads_next(const struct thread *previous)
     }
     return NULL;
 }
-
-/* Five unused members were removed, and those behind them moved down. */
-static void convert_threads(struct state_memory *memory)
-{
-    (void)memory;
-    for (struct thread *thread = threads; thread < threads + THREADS_STATIC; thread++) {
-        struct thread_before_5 old;
-        memcpy(&old, thread, sizeof old);
-        thread->at_prompt = old.at_prompt;
-        thread->since_ns = old.since_ns;
-        memcpy(thread->runs, old.runs, sizeof old.runs);
-        const size_t used_bytes = offsetof(struct thread, priority);
-        memset((char *)thread + used_bytes, 0, sizeof *thread - used_bytes);
-    }
-}
-
-STATE_CONVERSION(5, thread, NULL, convert_threads);

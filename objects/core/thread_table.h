@@ -1,6 +1,6 @@
 /* The slots of all threads, with their stacks and numbers, and the bound of each kind.
  *
- * Only threads.c includes this. What others ask of the table is declared in threads.h. */
+ * Only threads.c and a conversion include this. What others ask is declared in threads.h. */
 #ifndef OBJECTS_CORE_THREAD_TABLE_H
 #define OBJECTS_CORE_THREAD_TABLE_H
 

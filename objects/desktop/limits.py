@@ -3,7 +3,6 @@
 CLIENTS_MAX = 16  # browsers at once
 WATCHED_MAX = 64  # things that one browser watches: its windows, and some that it will open
 FRAME_BYTES_MAX = 32768  # each way, as UTF-8: the server refuses longer ones
-ITEMS_FRAME_MAX = 120  # things told in one frame: 120 of 250 bytes fit
 ITEMS_MAX = 3000  # of one thing that are told at all; the page says how many more there are
 NAME_MAX = 120  # characters of a name
 LINE_MAX = 60  # characters of a value in one line

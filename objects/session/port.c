@@ -198,10 +198,16 @@ static void say(struct connection *connection, const char *sentence)
 
 /* --- The end ---------------------------------------------------------------------------------- */
 
+static void notify(struct connection *connection, void (*handler)(struct connection *connection))
+{
+    if (handler != NULL)
+        handler(connection);
+}
+
 static void leave_service(struct connection *connection)
 {
     if (connection->service != 0)
-        service_of(connection)->gone(connection);
+        notify(connection, service_of(connection)->gone);
     connection->service = 0;
     memset(connection->state, 0, sizeof connection->state);
     connection->deadline_ns = ABI_NEVER;
@@ -436,7 +442,7 @@ static err_t port_received(void *argument, struct tcp_pcb *tcp, struct pbuf *dat
         return ERR_OK;
     if (connection->deadline_ns != ABI_NEVER)
         connection->deadline_ns = connection->heard_ns + connection->timeout_ns;
-    service_of(connection)->arrived(connection);
+    notify(connection, service_of(connection)->arrived);
     return ERR_OK;
 }
 
@@ -449,7 +455,7 @@ static err_t port_acknowledged(void *argument, struct tcp_pcb *tcp, u16_t bytes)
     (void)bytes;
     connection->heard_ns = abi_clock();
     if (connection->service != 0 && !connection->closing)
-        service_of(connection)->writable(connection);
+        notify(connection, service_of(connection)->writable);
     return ERR_OK;
 }
 
@@ -565,7 +571,7 @@ static void expire(struct connection *connection)
     }
     look_for_first_line(connection, true);
     if (!connection->closing)
-        service_of(connection)->arrived(connection);
+        notify(connection, service_of(connection)->arrived);
 }
 
 bool port_poll_is_due(void)
@@ -594,7 +600,7 @@ uint64_t port_poll(uint64_t now_ns)
         }
         keepalive_enable(connection->tcp); /* here, so that open ones follow the settings */
         if (again && connection->service != 0)
-            service_of(connection)->writable(connection);
+            notify(connection, service_of(connection)->writable);
         if (connection->deadline_ns < due_ns)
             due_ns = connection->deadline_ns;
     }

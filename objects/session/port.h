@@ -39,15 +39,15 @@ struct port_service {
     bool (*matches)(struct words words);
     /* Start serving the connection, or call connection_refuse. */
     void (*begin)(struct connection *connection, struct words words);
-    /* Called on new input, or EOF (connection_peer_closed). */
+    /* Called on new input, or EOF (connection_peer_closed). May be NULL. */
     void (*arrived)(struct connection *connection);
-    /* Called when connection_write has room again. */
+    /* Called when connection_write has room again. May be NULL. */
     void (*writable)(struct connection *connection);
     /* Called when the timeout of connection_expect expires. May be NULL if none is set. */
     void (*expired)(struct connection *connection);
     /* Send an error message in the service's protocol. NULL: send it as a plain line. */
     void (*say)(struct connection *connection, const char *sentence);
-    /* Release the state of a connection that was closed or handed over. */
+    /* Release the state of a connection that was closed or handed over. May be NULL. */
     void (*gone)(struct connection *connection);
     /* Allow a large send window. connection_room can then shrink without a write. */
     bool sends_bulk;

@@ -2,9 +2,9 @@
  * the session's namespace. answer.h defines the reply. After the source, byte 0x03 interrupts the
  * program.
  *
- * `exec /run/NAME BYTES` gives the program its own session. An older world rejects the name and
- * runs nothing. Otherwise the reply is `run 1` at once, and `session NAME` when the program starts;
- * the name may have gained a number. Unlike above, a half-close counts as a disconnect.
+ * `exec /run/NAME BYTES` gives the program its own session. The reply is `run 1` at once, and
+ * `session NAME` when the program starts; the name may have gained a number. Unlike above, a
+ * half-close counts as a disconnect.
  *
  * `exec /with-input/NAME BYTES` and `exec /run-with-input/NAME BYTES` add stdin. Both first reply
  * `input 1`, and treat a half-close as a disconnect. When the program reads, the world sends `i

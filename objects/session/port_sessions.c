@@ -1,9 +1,8 @@
 /* Session management over plain TCP: the server side of `eidolon session`.
  *
  * The first line is `exec /sessions/list 0`, `exec /sessions/show/NAME 0` or
- * `exec /sessions/end/NAME 0`. An older world rejects the name and does nothing. Otherwise the
- * reply is `sessions 1`, then frames as in answer.h. They carry these lines, each followed by BYTES
- * of text and a newline:
+ * `exec /sessions/end/NAME 0`. The reply is `sessions 1`, then frames as in answer.h. They carry
+ * these lines, each followed by BYTES of text and a newline:
  *
  *   session NAME VIEWERS THREADS SINCE BYTES     what it runs; empty at the prompt
  *   thread NUMBER SINCE BYTES                    what a background thread runs

@@ -88,18 +88,8 @@ static void begin(struct connection *connection, struct words words)
     connection_close(connection);
 }
 
-static void nothing(struct connection *connection)
-{
-    (void)connection;
-}
-
 extern const struct port_service port_settings;
 
 KEPT(036)
-const struct port_service port_settings = {.word = "set",
-                                           .matches = matches,
-                                           .begin = begin,
-                                           .say = service_refuse,
-                                           .arrived = nothing,
-                                           .writable = nothing,
-                                           .gone = nothing};
+const struct port_service port_settings = {
+    .word = "set", .matches = matches, .begin = begin, .say = service_refuse};

@@ -2,7 +2,8 @@
 
 linux_image := $(build)/linux.elf
 linux_sources := $(sort $(wildcard objects/linux/*/*.c objects/world/*.[cS] objects/world/*/*.c)) \
-	objects/linux/entry/entry.S objects/world/update/exchange.S
+	objects/linux/entry/entry.S objects/world/update/exchange.S \
+	$(sort $(wildcard objects/world/update/compat/*.c))
 
 # Sessions, ssh and the server for browsers.
 linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
@@ -14,9 +15,6 @@ own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/sr
 	-isystem $(bearssl_include) -isystem $(http_library_include)
 linux_library_sources := $(sort $(wildcard $(addsuffix /*.c,objects/core objects/network \
 	objects/network/datagram objects/network/ipv6 objects/network/netns objects/network/stream)))
-# Nothing refers to a conversion, so the linker would not take its file from an archive.
-linux_sources += $(filter %_before.c,$(linux_library_sources))
-linux_library_sources := $(filter-out %_before.c,$(linux_library_sources))
 $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(linux_library_sources) $(linux_session_sources))))
 
 # Running worlds have 1 MiB for code. Code that is seldom hot is compiled for size.

@@ -25,7 +25,7 @@ static void begin(struct cgroup *group, struct inode *dir)
     group->depth_max = group->descendants_max = CGROUP_UNLIMITED;
     cgroup_reset_controllers(group, 0);
     dir->bound = group;
-    dir->open_count++;
+    inode_get(dir);
 }
 
 struct cgroup *cgroup_root(void)
@@ -125,8 +125,7 @@ void cgroup_release(struct cgroup *group)
         shortage_released(SHORTAGE_CGROUPS, --STATE(cgroup_count), CGROUPS_MAX - 1);
         if (STATE(cgroup_count) == 0)
             memcg_free_owners();
-        group->dir->open_count--;
-        inode_release(group->dir);
+        inode_put(group->dir);
         free(group);
         group = parent;
     }

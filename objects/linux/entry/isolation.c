@@ -23,11 +23,8 @@ void isolation_start(void)
         entry_keys = now->is_off ? ENTRY_RETURNS_DIRECTLY : ENTRY_RETURNS_ISOLATED;
         return;
     }
-    /* An older kernel keeps the setting made under a newer one. So ABI_CALL_LEAVE must still start
-     * programs, for the first instructions on the next node. */
+    /* Under world_run. */
     now->state = now->is_off ? ABI_HEALTH_SWITCHED_OFF : ABI_HEALTH_OLD_KERNEL;
-    if (entry_keys == ENTRY_RETURNS_ISOLATED)
-        entry_keys = ENTRY_RETURNS_BY_KERNEL;
 }
 
 void isolation_poll(void)

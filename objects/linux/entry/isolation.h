@@ -1,7 +1,6 @@
 /* Process isolation: programs cannot reach the Linux layer's memory (include/abi_isolation.h).
  *
- * It is on unless the owner has switched it off. The kernel provides it, so it is missing while the
- * world runs on a node of an older release, and returns with the next node that has it. */
+ * It is on unless the owner has switched it off. The kernel provides it, so world_run has none. */
 #ifndef OBJECTS_LINUX_ENTRY_ISOLATION_H
 #define OBJECTS_LINUX_ENTRY_ISOLATION_H
 

@@ -343,12 +343,11 @@ int64_t file_truncate(struct inode *inode, uint64_t bytes)
 /* Nothing is left to do in pieces for a length of 0. */
 static int64_t truncate_in_chunks(struct inode *inode, uint64_t bytes)
 {
-    inode->open_count++; /* others may remove it meanwhile */
+    inode_get(inode); /* others may remove it meanwhile */
     if (bytes > 0)
         dropping_shrink(inode, bytes);
     const int64_t result = file_truncate(inode, bytes);
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return result;
 }
 

@@ -64,10 +64,7 @@ void file_release(struct file *file)
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
-    if (file->inode != NULL) {
-        file->inode->open_count--;
-        inode_release(file->inode);
-    }
+    inode_put(file->inode);
     mount_release(file->mount);
     load_counters()->open_files -= load_counters()->open_files > 0;
     shortage_released(SHORTAGE_OPEN_FILES, load_counters()->open_files,
@@ -95,7 +92,7 @@ bool file_allows(const struct file *file, bool writes)
 struct inode *file_inode(struct file *file)
 {
     if (file->inode == NULL && (file->inode = inode_new(file->kind->mode)) != NULL)
-        file->inode->open_count++;
+        inode_get(file->inode);
     return file->inode;
 }
 

@@ -124,12 +124,11 @@ int64_t leases_break(struct inode *inode, bool writes, bool waits)
     if (deadline_ns == ABI_NEVER || !waits)
         return deadline_ns == ABI_NEVER ? 0 : -EAGAIN;
     /* The caller counts as an opener, or the holder could take a new lease before it runs again. */
-    inode->open_count++;
+    inode_get(inode);
     inode->writers += writes;
     const int64_t error = task_wait(&inode->writers, deadline_ns);
     inode->writers -= writes;
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return error != 0 ? -ERESTARTSYS : LEASE_RETRY;
 }
 

@@ -41,14 +41,13 @@ static void take_away(struct path_lookup *lookup)
 {
     struct inode *inode = lookup->inode;
     note_removal(inode);
-    inode->open_count++;
+    inode_get(inode);
     mounts_forget_point(inode);
     tree_unlink(lookup);
     if (!S_ISDIR(inode->mode))
         inotify_notify_name(inode, NULL, inode, IN_ATTRIB, 0);
     struct inode named = {.mode = inode->mode, .nlink = 1}; /* the other one may be gone by then */
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     inotify_notify_name(lookup->dir, lookup->name, &named, IN_DELETE, 0);
 }
 

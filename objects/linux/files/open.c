@@ -147,10 +147,9 @@ int64_t inode_open(struct inode *inode, uint32_t flags)
 /* Opens a new inode, which is freed on failure. */
 static int64_t open_new(struct path location, uint32_t flags)
 {
-    location.inode->open_count++;
+    inode_get(location.inode);
     int64_t number = path_open(location, flags);
-    location.inode->open_count--;
-    inode_release(location.inode);
+    inode_put(location.inode);
     return number;
 }
 

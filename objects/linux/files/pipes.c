@@ -402,12 +402,11 @@ int64_t linux_pipe2(uint64_t user_at, uint32_t flags)
     struct inode *inode = inode_new(S_IFIFO | 0600);
     if (inode == NULL)
         return -ENOMEM;
-    inode->open_count++;
+    inode_get(inode);
     int64_t first = inode_open(inode, (flags & O_CLOEXEC) | O_NONBLOCK | O_RDONLY);
     int64_t second =
         first < 0 ? first : inode_open(inode, (flags & O_CLOEXEC) | O_NONBLOCK | O_WRONLY);
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     const int32_t numbers[2] = {(int32_t)first, (int32_t)second};
     int64_t error = second < 0                                       ? second
                     : program_give(user_at, numbers, sizeof numbers) ? 0

@@ -177,6 +177,22 @@ void directory_remove(struct inode *dir, const char *name);
 struct inode *inode_new(uint32_t mode);
 /* Frees the inode if `nlink` and `open_count` are 0. Decrements neither. Accepts NULL. */
 void inode_release(struct inode *inode);
+
+/* Take and drop a reference. `inode` may be NULL. */
+static inline void inode_get(struct inode *inode)
+{
+    if (inode != NULL)
+        inode->open_count++;
+}
+
+static inline void inode_put(struct inode *inode)
+{
+    if (inode != NULL) {
+        inode->open_count--;
+        inode_release(inode);
+    }
+}
+
 void inode_touch(struct inode *inode); /* marks it as modified now */
 /* Updates atime on the first read after a change: relatime, but without its daily update. */
 void inode_note_access(struct inode *inode);

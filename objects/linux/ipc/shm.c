@@ -130,14 +130,13 @@ int64_t linux_shmat(int number, uint64_t at, int flags)
                                         (executes ? PROT_EXEC : 0u)};
     if (!mlock_admits(&what, bytes))
         return -EAGAIN;
-    what.inode->open_count++; /* SHM_REMAP may replace the last mapping of a removed segment */
+    inode_get(what.inode); /* SHM_REMAP may replace the last mapping of a removed segment */
     int64_t mapped = space_map(space, at, bytes, replaces, &what);
     if (mapped > 0) {
         segment->attached_s = ipc_now_s();
         segment->last_process = process_current()->id;
     }
-    what.inode->open_count--;
-    inode_release(what.inode);
+    inode_put(what.inode);
     if (mapped > 0)
         (void)mlock_populate(space, (uint64_t)mapped, (uint64_t)mapped + bytes);
     return mapped;
@@ -163,7 +162,7 @@ int64_t linux_shmdt(uint64_t at)
     struct segment *segment = inode->bound;
     segment->detached_s = ipc_now_s();
     segment->last_process = process_current()->id;
-    inode->open_count++;
+    inode_get(inode);
     while (region != NULL && region->first - at < inode->size) {
         const uint64_t end = region->end;
         if (region->inode == inode && is_attached_at(region, at))
@@ -171,8 +170,7 @@ int64_t linux_shmdt(uint64_t at)
         pause_if_overdue();
         region = space_region(space, end);
     }
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return 0;
 }
 
@@ -222,8 +220,7 @@ static void remove_segment(struct segment *segment)
         return;
     segment->perm.mode |= SHM_DEST;
     segment->perm.key = IPC_PRIVATE;
-    segment->inode->open_count--;
-    inode_release(segment->inode);
+    inode_put(segment->inode);
 }
 
 void segments_remove_all(uint32_t namespace)
@@ -255,10 +252,9 @@ static int64_t set_lock(struct segment *segment, bool is_locked)
         return -ENOMEM;
     segment->locker = user;
     segment->perm.mode ^= SHM_LOCKED;
-    inode->open_count++; /* others may remove it meanwhile */
+    inode_get(inode); /* others may remove it meanwhile */
     mlock_set_file(inode, is_locked);
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return 0;
 }
 

@@ -228,12 +228,3 @@ uint64_t compaction_poll(uint64_t now_ns)
     }
     return state->wanted != 0 ? state->due_ns : UINT64_MAX;
 }
-
-static void enlist_volumes(struct state_memory *memory)
-{
-    (void)memory;
-    for (const struct mount *mount = mount_first(); mount != NULL; mount = mount->next)
-        volume_enlist(mount->volume);
-}
-
-STATE_CONVERSION(15, volume_list, NULL, enlist_volumes);

@@ -199,7 +199,7 @@ static int64_t replace(struct process *process, struct loading *loading,
     if (space == NULL)
         return -ENOMEM;
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++)
-        used[i]->open_count++;
+        inode_get(used[i]);
     int64_t error = process == process_current() ? task_stay_alone() : 0;
     if (error == 0 && process == process_current()) {
         pause_to_free_memory();
@@ -212,8 +212,7 @@ static int64_t replace(struct process *process, struct loading *loading,
     if (error == 0)
         outage_set_limit(process, (uint32_t)outage_limit_ms);
     for (unsigned i = 0; i < 2 && used[i] != NULL; i++) {
-        used[i]->open_count--;
-        inode_release(used[i]);
+        inode_put(used[i]);
     }
     return error;
 }
@@ -305,14 +304,11 @@ static int64_t take_and_load(struct loading *loading, uint64_t arguments, uint64
         return error;
     struct inode *loader = loading->loader;
     if (loader != NULL)
-        loader->open_count++; /* others run while many texts are taken, and may remove it */
+        inode_get(loader); /* others run while many texts are taken, and may remove it */
     error = argv_import_all(&start->argv, environment);
     if (error == 0)
         error = replace(process, loading, begins);
-    if (loader != NULL) {
-        loader->open_count--;
-        inode_release(loader);
-    }
+    inode_put(loader);
     return error;
 }
 
@@ -349,7 +345,7 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
     struct task *task = task_current();
     struct inode *inode = loading->inode;
     struct registers begins;
-    inode->open_count++; /* others may remove it while this one waits */
+    inode_get(inode); /* others may remove it while this one waits */
     error = take_and_load(loading, arguments, environment, &begins);
     loading_free(loading);
     if (error == 0) {
@@ -359,8 +355,7 @@ int64_t linux_execveat(int from, uint64_t path, uint64_t arguments, uint64_t env
         forget_program(task);
         *task->registers = begins;
     }
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return error;
 }
 

@@ -54,20 +54,6 @@ bool space_is_free(const struct space *space, uint64_t at, uint64_t bytes)
            (region == NULL || region->first >= at + bytes);
 }
 
-static void use_inode(struct inode *inode)
-{
-    if (inode != NULL)
-        inode->open_count++;
-}
-
-static void leave_inode(struct inode *inode)
-{
-    if (inode != NULL) {
-        inode->open_count--;
-        inode_release(inode);
-    }
-}
-
 /* Regions begin and end at `at` from now on. False: there would be too many. */
 static bool split(struct space *space, uint64_t at)
 {
@@ -81,7 +67,7 @@ static bool split(struct space *space, uint64_t at)
     *rest = *region;
     rest->first = at;
     rest->offset += rest->inode == NULL ? 0 : at - region->first;
-    use_inode(rest->inode);
+    inode_get(rest->inode);
     regions_set_end(&space->regions, region, at);
     regions_add(&space->regions, rest);
     return true;
@@ -106,7 +92,7 @@ void space_merge_regions(struct space *space, uint64_t at)
     uint64_t end = next->end;
     regions_remove(&space->regions, next);
     regions_set_end(&space->regions, region, end);
-    leave_inode(next->inode);
+    inode_put(next->inode);
     region_slab_free(next);
 }
 
@@ -136,7 +122,7 @@ int64_t space_map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
         at = space_find_room(space, bytes);
     if (!space_may_map(space, at, bytes, what->prot))
         return -ENOMEM;
-    use_inode(what->inode); /* first, as what is replaced may have its last use */
+    inode_get(what->inode); /* first, as what is replaced may have its last use */
     bool has_room = (!fixed || space_unmap(space, at, bytes) == 0) &&
                     space->regions.count < sysctl_get(SYSCTL_MAX_MAP_COUNT);
     struct region *region = has_room ? region_slab_alloc() : NULL;
@@ -164,7 +150,7 @@ void space_remove_region(struct space *space, struct region *region)
     tables_drop(&space->tables, region->first, region->end);
     regions_remove(&space->regions, region);
     space->bytes -= region->end - region->first;
-    leave_inode(region->inode);
+    inode_put(region->inode);
     region_slab_free(region);
 }
 

@@ -338,7 +338,7 @@ int64_t linux_munlockall(void)
     return 0;
 }
 
-/* --- Events, and earlier releases ------------------------------------------------------------- */
+/* --- Events ----------------------------------------------------------------------------------- */
 
 void mlock_poll(void)
 {
@@ -351,18 +351,3 @@ void mlock_poll(void)
     _Static_assert(sizeof text <= ABI_REPORT_BYTES_MAX, "the kernel takes it");
     abi_log_event(ABI_CALL_REPORT, text, 0);
 }
-
-/* Releases before 0.13 only marked the regions. */
-static void lock_marked_regions(struct state_memory *memory)
-{
-    (void)memory;
-    for (const struct space *space = NULL; (space = spaces_next(space)) != NULL;) {
-        for (const struct region *region = space_region(space, 0); region != NULL;
-             region = region->next) {
-            if ((region->flags & REGION_LOCKED) != 0)
-                tables_set_locks(space_tables(space), region->first, region->end, true);
-        }
-    }
-}
-
-STATE_CONVERSION(17, locked_regions, NULL, lock_marked_regions);

@@ -137,20 +137,6 @@ static int64_t map(struct space *space, uint64_t at, uint64_t bytes, bool fixed,
     return error != 0 ? error : (int64_t)at;
 }
 
-static void hold(struct inode *inode)
-{
-    if (inode != NULL)
-        inode->open_count++;
-}
-
-static void let_go(struct inode *inode)
-{
-    if (inode != NULL) {
-        inode->open_count--;
-        inode_release(inode);
-    }
-}
-
 static int64_t unmap(uint64_t at, uint64_t bytes)
 {
     struct process *process = process_current();
@@ -239,9 +225,9 @@ int64_t linux_mmap(uint64_t at, uint64_t bytes, unsigned protection, unsigned fl
     if (file != NULL && file->kind == &file_regular && (file->flags & O_NOATIME) == 0 &&
         !mount_has(file->mount, ST_RDONLY | ST_NOATIME))
         inode_note_access(file->inode);
-    hold(what.inode);
+    inode_get(what.inode);
     int64_t result = map(space, at, bytes, fixed, &what);
-    let_go(what.inode);
+    inode_put(what.inode);
     if (result > 0 && promised)
         keep_promise((uint64_t)result, bytes);
     else if (result > 0 && (what.flags & REGION_LOCKS) == REGION_LOCKED)
@@ -313,9 +299,9 @@ static int64_t move_region(struct space *space, const struct change *change,
                            const struct region *what)
 {
     bool fixed = (change->flags & MREMAP_FIXED) != 0;
-    hold(what->inode);
+    inode_get(what->inode);
     int64_t moved = map(space, fixed ? change->to : 0, change->wanted, fixed, what);
-    let_go(what->inode);
+    inode_put(what->inode);
     if (moved < 0 || change->bytes == 0) /* no bytes: it is there twice from now on */
         return moved;
     uint64_t kept = change->bytes < change->wanted ? change->bytes : change->wanted;

@@ -33,7 +33,7 @@ static void cover(struct mount *mount, struct path point)
     mount->point = point;
     mount->next_here = point.inode->mounts;
     point.inode->mounts = mount;
-    point.inode->open_count++;
+    inode_get(point.inode);
 }
 
 static void uncover(struct mount *mount)
@@ -46,8 +46,7 @@ static void uncover(struct mount *mount)
         link = &(*link)->next_here;
     *link = mount->next_here;
     mount->point = (struct path){0};
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
 }
 
 static struct mount *child_at(const struct mount *parent, const struct inode *inode)

@@ -94,8 +94,7 @@ struct path path_follow_mounts(struct path location)
 
 static void let_go(struct inode *inode)
 {
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
 }
 
 void mount_free_if_unused(struct mount *mount)
@@ -127,7 +126,7 @@ void mount_release(struct mount *mount)
 void path_hold(struct path location)
 {
     if (location.inode != NULL)
-        location.inode->open_count++;
+        inode_get(location.inode);
     mount_hold(location.mount);
 }
 
@@ -153,7 +152,7 @@ int64_t mount_new(struct inode *root, const char *source, uint32_t flags, struct
                             .flags = flags,
                             .is_loose = true,
                             .source = memcpy(mount + 1, source, bytes)};
-    root->open_count++;
+    inode_get(root);
     mount->volume->mounts++;
     mount_count++;
     *made = mount;

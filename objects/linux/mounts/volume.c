@@ -129,9 +129,7 @@ void volume_clear(struct volume *volume)
         return;
     while (root->first != NULL)
         directory_remove(root, root->first->name);
-    if (volume->pid_namespace != NULL)
-        volume->pid_namespace->open_count--;
-    inode_release(volume->pid_namespace);
+    inode_put(volume->pid_namespace);
     volume->pid_namespace = NULL;
     volume->root = NULL;
     root->nlink = 0;

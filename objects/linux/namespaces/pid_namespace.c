@@ -188,7 +188,7 @@ int64_t pid_namespace_new(struct inode *inode)
                                    .inode = inode,
                                    .depth = depth_of(parent) + 1};
     if (parent != NULL)
-        parent->inode->open_count++;
+        inode_get(parent->inode);
     inode->bound = STATE(pid_namespaces) = made;
     return 0;
 }
@@ -198,8 +198,7 @@ static void release(const struct pid_namespace *pids)
 {
     if (pids == NULL)
         return;
-    pids->inode->open_count--;
-    inode_release(pids->inode);
+    inode_put(pids->inode);
 }
 
 void pid_namespace_free(struct pid_namespace *pids)
@@ -277,7 +276,7 @@ void pid_namespace_add(struct pid_namespace *pids, const struct task *task)
     if (pids == NULL || !is_process)
         return;
     task->process->pid_namespace = pids;
-    pids->inode->open_count++;
+    inode_get(pids->inode);
     if (pids->init_id == 0)
         pids->init_id = task->id;
 }

@@ -188,20 +188,6 @@ static void set_limits(struct process *process)
     process->rlimits[RLIMIT_MSGQUEUE][0] = process->rlimits[RLIMIT_MSGQUEUE][1] = 819200;
 }
 
-/* The former maximum stood for no limit. */
-static void raise_nproc_limits(struct state_memory *memory)
-{
-    (void)memory;
-    for (struct process *process = NULL; (process = processes_next(process)) != NULL;) {
-        for (unsigned i = 0; i < 2; i++) {
-            if (process->rlimits[RLIMIT_NPROC][i] == THREADS_PROGRAM_STATIC)
-                process->rlimits[RLIMIT_NPROC][i] = THREADS_PROGRAM_MAX;
-        }
-    }
-}
-
-STATE_CONVERSION(15, nproc_limit, NULL, raise_nproc_limits);
-
 /* NULL: no more than `kept` are left, or the table cannot grow. */
 static struct process *free_place(unsigned kept)
 {

@@ -8,15 +8,6 @@
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/tracing/core.h"
 
-/* Negative: it is no number, or a negative one. */
-static long number_of(const char *text, size_t bytes)
-{
-    char digits[24] = {0}, *end;
-    memcpy(digits, text, bytes < sizeof digits ? bytes : sizeof digits - 1);
-    const long number = strtol(digits, &end, 0);
-    return end == digits || end[strspn(end, " \t\n")] != 0 ? -1 : number;
-}
-
 int64_t proc_fill_core_pattern(struct text *text, const struct inode *inode)
 {
     (void)inode;
@@ -46,9 +37,9 @@ int64_t proc_fill_core_uses_pid(struct text *text, const struct inode *inode)
 
 int64_t proc_store_core_uses_pid(const struct inode *inode, const char *text, size_t bytes)
 {
-    const long number = number_of(text, bytes);
+    long number;
     (void)inode;
-    if (number < 0)
+    if (!proc_parse_number(text, bytes, &number) || number < 0)
         return -EINVAL;
     core_set_uses_pid(number != 0);
     return (int64_t)bytes;
@@ -66,8 +57,8 @@ int64_t proc_fill_coredump_filter(struct text *text, const struct inode *inode)
 int64_t proc_store_coredump_filter(const struct inode *inode, const char *text, size_t bytes)
 {
     struct process *process = proc_process(inode);
-    const long filter = number_of(text, bytes);
-    if (process == NULL || filter < 0)
+    long filter;
+    if (process == NULL || !proc_parse_number(text, bytes, &filter) || filter < 0)
         return process == NULL ? -ESRCH : -EINVAL;
     if (!proc_may_ptrace(inode))
         return -EACCES;

@@ -150,7 +150,7 @@ int64_t unix_bind(struct socket *socket, const struct address *given)
     if (inode == NULL)
         return -ENOMEM;
     inode->bound = end;
-    inode->open_count++;
+    inode_get(inode);
     end->inode = inode;
     const uint8_t *end_of_path =
         memchr(address.data + UNIX_PATH_FIRST, 0, address.bytes - UNIX_PATH_FIRST);
@@ -171,8 +171,7 @@ void drop_name(struct end *end)
 {
     if (end->inode != NULL) {
         end->inode->bound = NULL;
-        end->inode->open_count--;
-        inode_release(end->inode);
+        inode_put(end->inode);
         end->inode = NULL;
         return;
     }

@@ -217,7 +217,7 @@ struct file *terminal_file(struct terminal *terminal)
     if (file == NULL)
         return NULL;
     file->inode = terminal->inode;
-    file->inode->open_count++;
+    inode_get(file->inode);
     attach(file, terminal);
     return file;
 }
@@ -252,7 +252,7 @@ static bool add_inode(struct terminal *terminal, struct inode *dir)
     inode->device = &program_kind;
     inode->rdev = 0x8800u | (number & 255) | (number & ~255u) << 12;
     inode->bound = terminal;
-    inode->open_count++;
+    inode_get(inode);
     terminal->inode = inode;
     return true;
 }
@@ -360,8 +360,7 @@ void terminal_leave(struct terminal *terminal)
     terminal->inode = NULL;
     inode->bound = NULL;
     directory_remove(inode->parent, name);
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     if (is_own_instance(devpts) && --devpts->mounts == 0)
         volume_clear(devpts);
     task_event(terminal->keys);

@@ -74,8 +74,7 @@ static void take_new_system(void)
 
 static void take_own_system(const char *cold_point)
 {
-    for (; *cold_point >= '0' && *cold_point <= '9'; cold_point++)
-        arrival.cold_point = arrival.cold_point * 10 + (uint64_t)(*cold_point - '0');
+    arrival.cold_point = strtoull(cold_point, NULL, 10);
     arrival.has_main = own_inode(SETTING_MAIN, false) != NULL;
     names_continue();
     boot_count_cold_reboot();

@@ -51,11 +51,6 @@ static void begin(struct connection *connection, struct words words)
     live_update_ask();
 }
 
-static void nothing(struct connection *connection)
-{
-    (void)connection;
-}
-
 static void gone(struct connection *connection)
 {
     client = client == connection ? NULL : client;
@@ -64,10 +59,5 @@ static void gone(struct connection *connection)
 extern const struct port_service port_live_update;
 
 KEPT(030)
-const struct port_service port_live_update = {.word = "renew",
-                                              .matches = matches,
-                                              .begin = begin,
-                                              .say = service_refuse,
-                                              .arrived = nothing,
-                                              .writable = nothing,
-                                              .gone = gone};
+const struct port_service port_live_update = {
+    .word = "renew", .matches = matches, .begin = begin, .say = service_refuse, .gone = gone};

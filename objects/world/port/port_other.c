@@ -19,11 +19,6 @@ static bool matches(struct words words)
     return true;
 }
 
-static void nothing(struct connection *connection)
-{
-    (void)connection;
-}
-
 static void refuse(struct connection *connection, struct words words)
 {
     (void)words;
@@ -60,12 +55,8 @@ static void look(struct connection *connection)
 extern const struct port_service port_greeting, port_no_exec, port_calls, port_trace;
 
 KEPT(020)
-const struct port_service port_greeting = {.matches = matches,
-                                           .begin = greet,
-                                           .arrived = look,
-                                           .writable = nothing,
-                                           .expired = connection_close,
-                                           .gone = nothing};
+const struct port_service port_greeting = {
+    .matches = matches, .begin = greet, .arrived = look, .expired = connection_close};
 
 /* --- Words of other worlds --------------------------------------------------------------------- */
 
@@ -75,10 +66,7 @@ const struct port_service port_no_exec = {.word = "exec",
                                           .for_programs = true,
                                           .matches = matches,
                                           .begin = refuse,
-                                          .arrived = nothing,
-                                          .writable = nothing,
-                                          .say = answer_refusal,
-                                          .gone = nothing};
+                                          .say = answer_refusal};
 
 /* --- For tests ---------------------------------------------------------------------------------- */
 
@@ -97,17 +85,7 @@ static void begin_trace(struct connection *connection, struct words words)
 }
 
 KEPT(024)
-const struct port_service port_calls = {.word = "calls",
-                                        .matches = matches,
-                                        .begin = begin_calls,
-                                        .arrived = nothing,
-                                        .writable = nothing,
-                                        .gone = nothing};
+const struct port_service port_calls = {.word = "calls", .matches = matches, .begin = begin_calls};
 
 KEPT(025)
-const struct port_service port_trace = {.word = "trace",
-                                        .matches = matches,
-                                        .begin = begin_trace,
-                                        .arrived = nothing,
-                                        .writable = nothing,
-                                        .gone = nothing};
+const struct port_service port_trace = {.word = "trace", .matches = matches, .begin = begin_trace};

@@ -24,11 +24,6 @@ static void begin(struct connection *connection, struct words words)
     connection_close(connection);
 }
 
-static void nothing(struct connection *connection)
-{
-    (void)connection;
-}
-
 extern const struct port_service port_user;
 
 KEPT(035)
@@ -36,7 +31,4 @@ const struct port_service port_user = {.word = "user",
                                        .for_programs = true,
                                        .matches = matches,
                                        .begin = begin,
-                                       .say = service_refuse,
-                                       .arrived = nothing,
-                                       .writable = nothing,
-                                       .gone = nothing};
+                                       .say = service_refuse};

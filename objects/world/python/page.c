@@ -52,7 +52,7 @@ bool asset_open(struct http_text path, struct asset *asset)
     if (inode == NULL || !S_ISREG(inode->mode))
         return false;
     make_tag(inode, asset);
-    inode->open_count++;
+    inode_get(inode);
     asset->content = inode;
     asset->bytes = inode->size;
     return true;
@@ -66,6 +66,5 @@ size_t asset_read(void *content, uint64_t at, void *to, size_t bytes)
 void asset_close(void *content)
 {
     struct inode *inode = content;
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
 }

@@ -189,10 +189,9 @@ static enum outcome put_file(struct tar_member *member, struct inode *content, c
         return outcome;
     if (inode->nlink > 0 && inode->volume != lookup.dir->volume)
         return NO_TARGET;
-    inode->open_count++;
+    inode_get(inode);
     outcome = put_name(&lookup, inode, count);
-    inode->open_count--;
-    inode_release(inode);
+    inode_put(inode);
     return outcome;
 }
 

@@ -60,8 +60,7 @@ struct tar_reader *tar_reader_new(void)
 static void forget_member(struct tar_reader *reader)
 {
     if (reader->inode != NULL) {
-        reader->inode->open_count--;
-        inode_release(reader->inode);
+        inode_put(reader->inode);
         reader->inode = NULL;
     }
     free(reader->member.extents);
@@ -108,7 +107,7 @@ static enum tar_status begin_data(struct tar_reader *reader)
     reader->inode = inode_new(S_IFREG | member->mode);
     if (reader->inode == NULL)
         return TAR_MEMORY;
-    reader->inode->open_count++;
+    inode_get(reader->inode);
     return TAR_OK;
 }
 

@@ -3,6 +3,7 @@
 
 #include "objects/core/state.h"
 #include "objects/linux/memory/space.h"
+#include "objects/linux/memory/tables.h"
 
 struct region_before_7 {
     struct region *next;
@@ -34,3 +35,18 @@ static void convert_regions(struct state_memory *memory)
 }
 
 STATE_CONVERSION(7, region, NULL, convert_regions);
+
+/* Releases before 0.13 only marked the regions. */
+static void lock_marked_regions(struct state_memory *memory)
+{
+    (void)memory;
+    for (const struct space *space = NULL; (space = spaces_next(space)) != NULL;) {
+        for (const struct region *region = space_region(space, 0); region != NULL;
+             region = region->next) {
+            if ((region->flags & REGION_LOCKED) != 0)
+                tables_set_locks(space_tables(space), region->first, region->end, true);
+        }
+    }
+}
+
+STATE_CONVERSION(17, locked_regions, NULL, lock_marked_regions);

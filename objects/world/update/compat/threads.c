@@ -1,8 +1,8 @@
-/* Earlier layouts of struct thread, for its conversions in thread_table.c (state.h). */
-#ifndef OBJECTS_CORE_THREADS_BEFORE_H
-#define OBJECTS_CORE_THREADS_BEFORE_H
+/* Earlier layouts of struct thread. */
+#include <string.h>
 
-#include "objects/core/threads.h"
+#include "objects/core/state.h"
+#include "objects/core/thread_table.h"
 
 struct thread_deadline {
     uint64_t due_ns, span_ns, resumed;
@@ -37,4 +37,19 @@ struct thread_before_5 {
     char runs[48];
 };
 
-#endif
+/* Five unused members were removed, and those behind them moved down. */
+static void convert_threads(struct state_memory *memory)
+{
+    (void)memory;
+    for (struct thread *thread = threads; thread < threads + THREADS_STATIC; thread++) {
+        struct thread_before_5 old;
+        memcpy(&old, thread, sizeof old);
+        thread->at_prompt = old.at_prompt;
+        thread->since_ns = old.since_ns;
+        memcpy(thread->runs, old.runs, sizeof old.runs);
+        const size_t used_bytes = offsetof(struct thread, priority);
+        memset((char *)thread + used_bytes, 0, sizeof *thread - used_bytes);
+    }
+}
+
+STATE_CONVERSION(5, thread, NULL, convert_threads);
