@@ -4,8 +4,7 @@
  * its memory. That core delivers no events: it stops the thread before any instruction that needs
  * the world's own code, and the thread repeats that instruction on core 0.
  *
- * Each freeze writes the registers into the slot. After a resume nothing is lent. An older kernel
- * returns -ABI_ENOSYS for all calls here, and the slot is current there, too. */
+ * Each freeze writes the registers into the slot. After a resume nothing is lent. */
 #ifndef EIDOLON_ABI_CORES_H
 #define EIDOLON_ABI_CORES_H
 

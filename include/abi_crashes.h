@@ -1,5 +1,5 @@
 /* The world ABI, in all versions: how a world saves and reports the end of the process that holds
- * its objects. An older kernel returns -ABI_ENOSYS for each of these calls. */
+ * its objects. */
 #ifndef EIDOLON_ABI_CRASHES_H
 #define EIDOLON_ABI_CRASHES_H
 

@@ -1,5 +1,5 @@
-/* The world ABI, version 2: how a world survives defects of its own code, and reports its health.
- * An older kernel returns -ABI_ENOSYS for each of these calls. */
+/* The world ABI, version 2: how a world survives defects of its own code, and reports its
+ * health. */
 #ifndef EIDOLON_ABI_DEFECTS_H
 #define EIDOLON_ABI_DEFECTS_H
 

@@ -9,9 +9,8 @@
 
 /* rdi: address of a struct abi_program. Ring 3 continues as a program with these registers, and any
  * access to the world's own memory is a fault of that program.
- * Returns only on failure: -ABI_EFAULT: there are no registers at rdi; -ABI_ENOSYS: a kernel without
- * this call. rdi = 0: returns 1 if the node can hide the world's memory. Up to release 0.3.2 that
- * needs protection keys; otherwise the call returns 0, and programs reach the memory.
+ * Returns only on failure: -ABI_EFAULT: there are no registers at rdi.
+ * rdi = 0: returns 1, as the node can hide the world's memory.
  *
  * After ABI_CALL_ISOLATE there is a fast path: rsi is ABI_FLUSH_PAGE, and the instruction before
  * the call reads a byte there. A failure then also destroys rsi, rdx, r8 and r9. */
@@ -20,7 +19,7 @@
 /* rdi = 1: the world starts programs only by ABI_CALL_LEAVE, and never its own code. So whatever
  * runs after that call is a program, wherever it jumps, and so is all code outside the world's own.
  * rdi = 0, the default: registers that point to the world's own code and stack are its own.
- * Returns the node's ABI_ISOLATION_*; -ABI_EINVAL: another value; -ABI_ENOSYS: an older kernel. */
+ * Returns the node's ABI_ISOLATION_*; -ABI_EINVAL: another value. */
 #define ABI_CALL_ISOLATE 20
 
 #define ABI_ISOLATION_ROOTS 1 /* two sets of page tables, and a write of CR3 each way */
@@ -29,13 +28,11 @@
     3 /* as ROOTS, but the emulator lets ring 3 reach the kernel's memory */
 
 /* A read-only large page that only the world's own code can read; its content means nothing. Once
- * QEMU's TLB of ring 3 has held it, `invlpg` of it empties that TLB and no other. On an older kernel
- * the read faults. */
+ * QEMU's TLB of ring 3 has held it, `invlpg` of it empties that TLB and no other. */
 #define ABI_FLUSH_PAGE 0xfffe00000
 
 /* Two numbers that are no system calls of Linux. With them a program's `syscall` instruction does
- * not lead to the world's handler, but is ABI_CALL_CLOCK or ABI_CALL_WALL_CLOCK. An older kernel
- * passes them to the handler. */
+ * not lead to the world's handler, but is ABI_CALL_CLOCK or ABI_CALL_WALL_CLOCK. */
 #define ABI_PROGRAM_CLOCK 0x45490002
 #define ABI_PROGRAM_WALL_CLOCK 0x45490003
 

@@ -3,7 +3,7 @@
  * The world lists them in the *lock table*, a radix tree in its own memory. So the table is
  * replicated, stored and rewound like any other state, and each node reads its own copy. A node
  * keeps up to ABI_PAGING_LOCKS_MAX pages (include/abi_paging.h), those of the table included, and
- * reports if there are more. An older kernel ignores the table.
+ * reports if there are more.
  *
  * A page's number is its place divided by ABI_PAGE_BYTES. Its upper bits select a link in the root
  * and one in the page that this names. Its lower bits select a uint32_t in the leaf: the page is

@@ -1,5 +1,5 @@
 /* The world ABI: outages, which are times in which the cluster can neither run the world nor
- * release its output. An older kernel returns -ABI_ENOSYS for each of these calls.
+ * release its output.
  *
  * The world sets a limit. Once an outage exceeds it, the world does not run until the outage has
  * ended and is counted in struct abi_outages. Then, until the world has handled that count, each

@@ -11,7 +11,7 @@
 
 #include "include/abi.h"
 
-/* Returns 1 if spaces may overlap, 0 without ABI_CALL_ISOLATE, -ABI_ENOSYS on an older kernel. */
+/* Returns 1 if spaces may overlap, 0 without ABI_CALL_ISOLATE. */
 #define ABI_CALL_OVERLAP 24
 
 /* In each entry of the root of an overlapping space. Where spaces may not overlap, such an entry

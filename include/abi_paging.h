@@ -52,7 +52,7 @@ struct abi_paging {
 #define ABI_FAULT_MISS 257
 #define ABI_FAULT_LOST 258
 
-/* --- Calls. An older kernel returns -ABI_ENOSYS. --- */
+/* --- Calls --- */
 
 /* rdi: address, rsi: bytes (whole pages of the heap, at most ABI_FETCH_BYTES_MAX). Begins to read
  * them, as far as the node has room, and never waits. Returns how many bytes from the address on

@@ -3,7 +3,7 @@
  *
  * A local cluster has a private network, and gets them only to carry `history`. Unlike the boot
  * configuration, they may change whenever the cluster is down, even after the world's first boot.
- * Older kernels ignore them. Fixed size, little-endian. */
+ * Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_NETWORK_H
 #define EIDOLON_BOOT_NETWORK_H
 

@@ -2,8 +2,7 @@
  * (boot_network.h) in the boot module of a medium or an installed disk, and differs for each node.
  *
  * The kernel runs an agent only if it finds this record, which nodes on hosts never have. The
- * owner's public key is that of boot_ssh.h. Older kernels ignore the record. Fixed size,
- * little-endian. */
+ * owner's public key is that of boot_ssh.h. Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_OWNER_H
 #define EIDOLON_BOOT_OWNER_H
 

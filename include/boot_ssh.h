@@ -1,7 +1,7 @@
 /* The world's ssh keys. They follow the boot configuration in each node's boot module.
  *
  * `eidolon create` generates them, the same for all nodes; an older cluster gets them at its next
- * full start. The kernel passes them to the world (struct abi_info). Older kernels ignore them.
+ * full start. The kernel passes them to the world (struct abi_info).
  * Fixed size, little-endian. */
 #ifndef EIDOLON_BOOT_SSH_H
 #define EIDOLON_BOOT_SSH_H

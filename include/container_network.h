@@ -35,7 +35,7 @@ struct bridge_publish {
 
 /* From now on, a member exchanges no packets with members that are only on other networks. One that
  * is on no network still reaches all. EINVAL: it has not joined, or a value is out of range.
- * EEXIST: it has its networks already. Releases before 0.14.0 lack this request. */
+ * EEXIST: it has its networks already. */
 #define BRIDGE_ISOLATE 0x89e2
 #define BRIDGE_NETWORKS_MAX 32 /* Docker's default address pools have 31 */
 struct bridge_isolate {

@@ -2,8 +2,7 @@
  *
  *   prctl(SERVER_CONTROL, request, argument)
  *
- * EINVAL: this is not a world, or its Linux layer is older than release 0.16.0. Programs survive
- * live updates, so the numbers never change. */
+ * EINVAL: this is not a world. Programs survive live updates, so the numbers never change. */
 #ifndef EIDOLON_OBJECT_SERVERS_H
 #define EIDOLON_OBJECT_SERVERS_H
 

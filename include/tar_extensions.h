@@ -1,5 +1,4 @@
-/* What the command adds to the pax format, so that a world gets a stored file tree back exactly.
- * Worlds know it since release 0.10; earlier ones ignore the records. */
+/* What the command adds to the pax format, so that a world gets a stored file tree back exactly. */
 #ifndef EIDOLON_TAR_EXTENSIONS_H
 #define EIDOLON_TAR_EXTENSIONS_H
 

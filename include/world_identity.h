@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-/* prctl(WORLD_GET_IDENTITY, &identity). EINVAL: the Linux layer is older than release 0.12.0. */
+/* prctl(WORLD_GET_IDENTITY, &identity). EINVAL: this is not a world. */
 #define WORLD_GET_IDENTITY 0x45494449
 
 struct world_identity {
