@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/hash64.h"
 
 enum status log_create(struct log **out, const struct machine *machine, uint64_t region_bytes)
 {

@@ -1,7 +1,6 @@
 #include "drivers/display.h"
 
 #include <stdbool.h>
-#include <string.h>
 
 #include "drivers/limits.h"
 #include "drivers/platform.h"

@@ -10,7 +10,6 @@
 #include "kernel/paging.h"
 #include "kernel/trap.h"
 #include "kernel/world_memory.h"
-#include "replicate/node/node.h"
 
 enum { CODE_PAGE = 0, DATA_PAGES = 64 };
 

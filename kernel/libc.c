@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "drivers/serial.h"
-#include "include/check.h"
 #include "kernel/epitaph.h"
 #include "kernel/limits.h"
 #include "kernel/memory.h"

@@ -4,7 +4,6 @@
 #include "include/abi.h"
 #include "kernel/paging.h"
 #include "kernel/user.h"
-#include "replicate/node/node.h"
 
 enum { PROBE_ENTRIES = 512 };
 

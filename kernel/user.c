@@ -9,7 +9,6 @@
 #include "include/machine_cores.h"
 #include "kernel/fpu_image.h"
 #include "kernel/isolation.h"
-#include "kernel/limits.h"
 #include "kernel/trap.h"
 #include "replicate/node/node.h"
 #include "replicate/world/world_record.h"

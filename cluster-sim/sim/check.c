@@ -1,10 +1,8 @@
 /* The invariants, looked at after every turn of a node's loop. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "include/check.h"
 #include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/store_repair.h"

@@ -5,7 +5,6 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "include/check.h"
 #include "replicate/node/node_internal.h"
 
 /* Before most faults the clients are roused: a fault that meets an idle cluster tells little. */

@@ -1,6 +1,5 @@
 /* A node's pool of frames, with the rights and the accessed and dirty bits of the world's pages. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"

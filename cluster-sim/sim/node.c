@@ -1,6 +1,5 @@
 /* A node's life: its clock and memory, the event loop of replicate/node/node.h in virtual time, power. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 

@@ -11,7 +11,6 @@
  *
  * The clients are rewound with the world: earlier traffic is lost. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"

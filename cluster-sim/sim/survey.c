@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/check.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/substitute.h"
 

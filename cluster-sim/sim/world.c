@@ -2,7 +2,6 @@
  * come between any two. It serves numbered requests. Request n of a client chooses by its number what it changes: a few places, many, whole pages,
  * or nothing that differs; each place is checked first to hold what its last writer put there. It then writes a key of a small store, remembers what
  * it did, and is answered with its place in the order of all requests and the one that wrote the key before. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"

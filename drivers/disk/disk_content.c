@@ -5,7 +5,6 @@
 
 #include "drivers/limits.h"
 #include "include/disk_format.h"
-#include "include/machine.h"
 
 enum { FRONT_BYTES = (DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES };
 

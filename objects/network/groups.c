@@ -7,7 +7,6 @@
 #include "objects/core/state.h"
 #include "objects/network/datagram/private.h"
 #include "objects/network/ipv6/routes.h"
-#include "objects/network/ports.h"
 #include "objects/network/subscription.h"
 
 struct membership {

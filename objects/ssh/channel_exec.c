@@ -7,7 +7,6 @@
 #include "objects/core/gates.h"
 #include "objects/session/exec.h"
 #include "objects/session/session.h"
-#include "objects/session/viewer.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/ssh/typed_lines.h"
 

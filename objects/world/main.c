@@ -1,5 +1,4 @@
 /* The world's first boot and the scheduler's poll loop. */
-#include <assert.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -7,7 +7,6 @@
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "include/object_upgrade.h"
-#include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/isolation.h"
 #include "objects/linux/lib/sysctl.h"

@@ -1,7 +1,6 @@
 #include "replicate/catchup/catchup.h"
 
 #include <stdarg.h>
-#include <string.h>
 
 #include "include/machine_log.h"
 #include "replicate/catchup/catchup_private.h"

@@ -9,7 +9,6 @@
 #include "crypto/aegis.h"
 #include "crypto/random.h"
 #include "crypto/roster.h"
-#include "include/check.h"
 #include "include/event.h"
 #include "include/machine_log.h"
 #include "consensus/message_types.h"

@@ -1,8 +1,6 @@
 /* What the group tells the node: committed entries, leadership, checkpoints, snapshots. */
 #include <string.h>
 
-#include "include/check.h"
-#include "consensus/message_types.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
 

@@ -1,6 +1,5 @@
 #include "replicate/node/node_arp.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "replicate/decimal.h"

@@ -1,7 +1,5 @@
 #include "replicate/node/node_cores.h"
 
-#include <stdlib.h>
-
 #include "include/abi_paging.h"
 #include "include/event.h"
 #include "replicate/decimal.h"

@@ -1,12 +1,9 @@
 /* The management port's commands (include/management.h). The line comes from outside: bounded, checked, and never a reason to stop. */
-#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "include/abi_backlog.h"
-#include "include/machine_cores.h"
 #include "include/management.h"
 #include "include/release.h"
 #include "replicate/decimal.h"

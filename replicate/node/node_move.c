@@ -8,7 +8,6 @@
  *
  * Frames that the world has not seen follow it (replicate/world/world_frames.h). */
 #include <stdio.h>
-#include <string.h>
 
 #include "consensus/message_types.h"
 #include "include/abi.h"

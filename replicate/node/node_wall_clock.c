@@ -1,7 +1,5 @@
 #include "replicate/node/node_wall_clock.h"
 
-#include <stdlib.h>
-
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_clock.h"

@@ -1,6 +1,5 @@
 /* Passes the world's faults, calls and frames from the kernel to replicate/world/. */
 #include "replicate/node/node_internal.h"
-#include "replicate/world/world_outage.h"
 
 uint8_t *node_world_registers(struct node *node)
 {

@@ -1,4 +1,3 @@
-#include <string.h>
 
 #include "replicate/store/store_private.h"
 

@@ -1,5 +1,4 @@
 /* The common end of all jobs: map nodes, table, ledger, copies, flush, superblocks. */
-#include "include/check.h"
 #include "replicate/store/store_private.h"
 
 /* --- Pace --- */

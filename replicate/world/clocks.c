@@ -1,7 +1,5 @@
 #include "replicate/world/clocks.h"
 
-#include <stddef.h>
-
 #include "replicate/sorted.h"
 
 enum { PPM = 1000000, MS = 1000000 };

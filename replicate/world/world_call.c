@@ -6,7 +6,6 @@
 #include "include/abi_backlog.h"
 #include "include/abi_crashes.h"
 #include "include/abi_defects.h"
-#include "include/check.h"
 #include "replicate/world/crash_points.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/restore_point_list.h"

@@ -1,6 +1,5 @@
 /* The fresh world: the ABI page, the segments, the ELF image and the first registers, written into the open epoch like any other
  * change, so that a birth is replicated as an epoch. */
-#include <stdio.h>
 #include <string.h>
 
 #include "include/check.h"

@@ -15,7 +15,6 @@
 #include "objects/linux/events/limits.h"
 #include "objects/linux/events/poll.h"
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/limits.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/lib/table_use.h"
 #include "objects/linux/lib/text.h"

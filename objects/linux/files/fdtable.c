@@ -6,7 +6,6 @@
 
 #include "objects/linux/files/file.h"
 #include "objects/linux/namespaces/context.h"
-#include "objects/linux/process/task.h"
 
 #define ROOM_FIRST 64 /* as on Linux, where select looks no further */
 

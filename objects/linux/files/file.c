@@ -10,7 +10,6 @@
 #include <linux/sched.h>
 #include <linux/stat.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/hooks.h"

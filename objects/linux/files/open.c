@@ -4,7 +4,6 @@
 #include <linux/memfd.h>
 #include <linux/openat2.h>
 #include <linux/stat.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "objects/core/gates.h"

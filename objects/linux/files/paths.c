@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "objects/linux/events/inotify.h"
-#include "objects/linux/files/acl.h"
 #include "objects/linux/files/calls.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/inode_operations.h"

@@ -3,7 +3,6 @@
 #include <asm/stat.h>
 #include <linux/fcntl.h>
 #include <linux/stat.h>
-#include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/events/inotify.h"

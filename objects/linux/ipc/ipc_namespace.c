@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "objects/core/state.h"
-#include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/keys.h"
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/limits.h"

@@ -2,7 +2,6 @@
 #include <asm-generic/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mman.h>
-#include <string.h>
 
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"

@@ -2,7 +2,6 @@
 
 #include <asm-generic/errno.h>
 #include <linux/mman.h>
-#include <string.h>
 
 #include "include/abi_defects.h"
 #include "objects/core/abi_calls.h"

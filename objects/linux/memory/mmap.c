@@ -9,7 +9,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/calls.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/mlock.h"
 #include "objects/linux/memory/pause.h"
 #include "objects/linux/memory/program_memory.h"

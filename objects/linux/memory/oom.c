@@ -14,7 +14,6 @@
 #include "objects/linux/process/init.h"
 #include "objects/linux/process/load.h"
 #include "objects/linux/process/shortage.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/signals/numbers.h"
 
 #define ANY_USER UINT32_MAX

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "objects/core/abi_calls.h"
-#include "objects/linux/files/tree.h"
 #include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"

@@ -7,7 +7,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/paging/limits.h"
 #include "objects/linux/paging/paging.h"

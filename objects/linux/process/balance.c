@@ -3,7 +3,6 @@
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/lib/sysctl.h"
-#include "objects/linux/memory/space.h"
 #include "objects/linux/memory/writable_code.h"
 #include "objects/linux/process/cpus.h"
 #include "objects/linux/process/lending.h"

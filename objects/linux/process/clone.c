@@ -7,7 +7,6 @@
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/calls.h"
-#include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/namespaces/context.h"

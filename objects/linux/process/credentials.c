@@ -2,7 +2,6 @@
 
 #include <asm-generic/errno.h>
 #include <linux/stat.h>
-#include <string.h>
 
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/tree.h"

@@ -8,7 +8,6 @@
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/signals/numbers.h"
 
 #define FORCED                                                                            \

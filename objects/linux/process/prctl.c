@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "objects/linux/entry/hooks.h"
-#include "objects/linux/files/file.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/calls.h"

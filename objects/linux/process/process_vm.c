@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "objects/linux/files/file.h"
-#include "objects/linux/files/limits.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"

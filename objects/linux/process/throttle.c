@@ -9,7 +9,6 @@
 #include "objects/linux/process/realtime.h"
 #include "objects/linux/process/side_table.h"
 #include "objects/linux/process/task.h"
-#include "objects/linux/process/turns.h"
 #include "objects/linux/time/due.h"
 
 /* Charging costs a call for each turn. So only this many are charged after a turn that was long,

@@ -1,7 +1,6 @@
 #include "objects/linux/procfs/footprint.h"
 
 #include "objects/linux/files/tree.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/process/process.h"

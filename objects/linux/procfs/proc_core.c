@@ -1,6 +1,5 @@
 /* The settings of core files (core(5)). */
 #include <asm-generic/errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "objects/linux/lib/text.h"

@@ -9,7 +9,6 @@
 #include "objects/linux/lib/text.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 

@@ -11,7 +11,6 @@
 #include "objects/linux/mounts/volume.h"
 #include "objects/linux/namespaces/context.h"
 #include "objects/linux/namespaces/namespace.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/procfs/proc.h"
 
 /* And a space behind it. */

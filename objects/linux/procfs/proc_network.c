@@ -7,7 +7,6 @@
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/procfs/limits.h"
 #include "objects/linux/procfs/proc.h"
 #include "objects/linux/sockets/interfaces.h"

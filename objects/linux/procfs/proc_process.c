@@ -5,10 +5,8 @@
 
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/entry/subsystems.h"
-#include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
-#include "objects/linux/memory/limits.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/stack.h"
 #include "objects/linux/mounts/calls.h"

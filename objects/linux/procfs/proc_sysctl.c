@@ -3,7 +3,6 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "objects/core/abi_calls.h"
 #include "objects/linux/cgroups/cgroupfs.h"
 #include "objects/linux/files/kmsg.h"
 #include "objects/linux/files/locks.h"

@@ -4,7 +4,6 @@
 
 #include "include/cpu_features.h"
 #include "objects/core/abi_calls.h"
-#include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"
 #include "objects/linux/lib/text.h"

@@ -2,7 +2,6 @@
 #include <asm-generic/errno.h>
 #include <stdlib.h>
 
-#include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/entry/hooks.h"

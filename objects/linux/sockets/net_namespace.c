@@ -7,7 +7,6 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/namespaces/pid_namespace.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/network/netns/publish.h"
 

@@ -6,13 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "objects/core/limits.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/sockets/ip.h"
 #include "objects/linux/sockets/unix.h"
-#include "objects/network/network.h"
 #include "objects/network/stream.h"
 #include "objects/network/tunables.h"
 

@@ -3,7 +3,6 @@
 #include <linux/poll.h>
 #include <stdlib.h>
 
-#include "objects/core/limits.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/fasync.h"
 #include "objects/linux/files/file.h"

@@ -9,7 +9,6 @@
 #include "objects/linux/files/paths.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/namespaces/context.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/sockets/unix.h"
 #include "objects/linux/sockets/unix_objects.h"
 

@@ -8,7 +8,6 @@
 #include <linux/stat.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"

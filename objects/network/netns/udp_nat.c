@@ -9,7 +9,6 @@
 #include "objects/network/datagram/private.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
-#include "objects/network/network.h"
 #include "objects/network/pools.h"
 #include "objects/network/ports.h"
 #include "objects/network/vlan_link.h"

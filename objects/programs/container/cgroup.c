@@ -1,6 +1,5 @@
 #include "objects/programs/container/cgroup.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>

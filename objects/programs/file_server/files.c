@@ -17,7 +17,6 @@
  * and mode, and a link to it stays. A listing follows links to files; a link to a directory is
  * `other`, as it may form a cycle. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "include/status.h"

@@ -1,7 +1,6 @@
 #include "objects/programs/relay/handles.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>

@@ -9,7 +9,6 @@
 #include "include/abi_crashes.h"
 #include "include/object_upgrade.h"
 #include "objects/core/abi_calls.h"
-#include "objects/core/console.h"
 #include "objects/core/history.h"
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"

@@ -10,7 +10,6 @@
 #include "objects/core/threads.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/pipes.h"
-#include "objects/linux/process/task.h"
 #include "objects/linux/terminals/terminal.h"
 #include "objects/world/run/limits.h"
 #include "objects/world/run/run_start.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "objects/core/gates.h"
-#include "objects/core/limits.h"
 #include "objects/web/handlers.h"
 #include "objects/world/screen/relay.h"
 

@@ -1,5 +1,4 @@
 /* The commands `moments` and `rewind` of the management port (include/management.h). */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
