@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/tar_write.h"
 #include "cluster-sim/command/state/files.h"
@@ -35,26 +37,6 @@ enum outcome relay_install(const struct cluster *cluster, const char *what)
     struct tar_writer tar = tar_begin(tmpfile());
     tar_add_program(&tar, path, &RELAY_PROGRAM[1]);
     return tar_send(&tar, cluster, what, path);
-}
-
-/* A file that cannot grow: the world is not trusted to end its output. */
-static int open_capture(void)
-{
-    const int file = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    const bool is_bounded = file >= 0 && ftruncate(file, OUTPUT_BYTES_MAX) == 0 &&
-                            fcntl(file, F_ADD_SEALS, F_SEAL_GROW) == 0;
-    CHECK(is_bounded);
-    return file;
-}
-
-/* The text is valid until the next call. */
-static const char *close_capture(int file)
-{
-    static char text[OUTPUT_BYTES_MAX + 1];
-    const ssize_t bytes = pread(file, text, (size_t)lseek(file, 0, SEEK_CUR), 0);
-    text[bytes > 0 ? bytes : 0] = 0;
-    close(file);
-    return text;
 }
 
 /* Not as an argument, where every user of the world could read a token. */
@@ -87,12 +69,13 @@ enum outcome relay_ask(const struct cluster *cluster, const char *what, const ch
                                           .what = what,
                                           .words = words,
                                           .count = 2,
-                                          .output = open_capture(),
-                                          .errors = open_capture()};
+                                          .output = open_capture(OUTPUT_BYTES_MAX),
+                                          .errors = open_capture(OUTPUT_BYTES_MAX)};
     const int code = shell_run(&program);
     json_decref(reply);
-    reply = json_loads(close_capture(program.output), 0, NULL);
-    const char *errors = close_capture(program.errors);
+    g_autofree char *output = close_capture(program.output);
+    g_autofree char *errors = close_capture(program.errors);
+    reply = json_loads(output, 0, NULL);
     *result = json_object_get(reply, "result");
     if (code == EXIT_NO_PROGRAM || (code == 0 && *result != NULL)) {
         return OUTCOME_OK;
