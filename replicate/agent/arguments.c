@@ -2,37 +2,19 @@
 
 #include <sodium.h>
 
-enum { PREFIX_BITS_MIN = 8, PREFIX_BITS_MAX = 30 };
+#include "replicate/decimal.h"
 
-/* Parse a number and the byte `end` that must follow it. */
-static bool take_field(const char **text, uint64_t max, char end, uint64_t *number)
-{
-    const char *at = *text;
-    uint64_t value = 0;
-    for (; *at >= '0' && *at <= '9'; at++) {
-        const uint64_t digit = (uint64_t)(*at - '0');
-        if (digit > max || value > (max - digit) / 10) {
-            return false;
-        }
-        value = 10 * value + digit;
-    }
-    if (at == *text || *at != end) {
-        return false;
-    }
-    *text = at + (end != '\0');
-    *number = value;
-    return true;
-}
+enum { PREFIX_BITS_MIN = 8, PREFIX_BITS_MAX = 30 };
 
 bool builtin_take_number(const char **text, uint64_t max, uint64_t *number)
 {
-    return take_field(text, max, ' ', number) ? **text != '\0'
-                                              : take_field(text, max, '\0', number);
+    return decimal_take(text, max, ' ', number) ? **text != '\0'
+                                                : decimal_take(text, max, '\0', number);
 }
 
 bool builtin_parse_number(const char *text, uint64_t max, uint64_t *number)
 {
-    return take_field(&text, max, '\0', number);
+    return decimal_take(&text, max, '\0', number);
 }
 
 bool builtin_parse_hex(const char *text, uint8_t *data, size_t bytes)
@@ -48,7 +30,7 @@ static bool take_address(const char **text, char end, uint8_t address[4])
     for (unsigned at = 0; at < 4; at++) {
         uint64_t octet;
         if ((**text == '0' && (*text)[1] != ends[at]) ||
-            !take_field(text, UINT8_MAX, ends[at], &octet)) {
+            !decimal_take(text, UINT8_MAX, ends[at], &octet)) {
             return false;
         }
         address[at] = (uint8_t)octet;
@@ -89,7 +71,7 @@ const char *builtin_parse_vlan(const char *text, const uint8_t world_address[4],
         return "give its id, a free IPv4 address on it and a prefix length of 8 to 30, as in "
                "20:192.168.20.5/24, or none";
     }
-    if (!take_field(&text, VLAN_ID_MAX, ':', &id) || id == 0) {
+    if (!decimal_take(&text, VLAN_ID_MAX, ':', &id) || id == 0) {
         return "give an id from 1 to 4094";
     }
     found.id = (uint16_t)id;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "include/boot_config.h"
+#include "replicate/decimal.h"
 
 const char *const bundle_part_names[BUNDLE_PARTS] = {
     [BUNDLE_CLUSTER] = "cluster",       [BUNDLE_BOOT_CONFIGURATION] = "boot.conf",
@@ -22,10 +23,7 @@ static bool skip(const char **text, const char *expected)
 /* A number from 1 to `max` that ends its line. */
 static bool take_number(const char **text, uint64_t max, uint64_t *number)
 {
-    for (*number = 0; **text >= '0' && **text <= '9' && *number <= max; ++*text) {
-        *number = *number * 10 + (uint64_t)(**text - '0');
-    }
-    return *number >= 1 && *number <= max && skip(text, "\n");
+    return decimal_take(text, max, '\n', number) && *number >= 1;
 }
 
 static bool take_parts(const char **text, uint64_t bytes[BUNDLE_PARTS])

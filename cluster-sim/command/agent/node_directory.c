@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,20 +53,6 @@ static enum outcome find_place(const struct bundle *bundle, const char *place, c
     }
     return length < PATH_MAX ? OUTCOME_OK
                              : outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
-}
-
-static int make_parents(const char *path)
-{
-    char partial[PATH_MAX];
-    text_copy(partial, sizeof partial, path);
-    for (char *slash = strchr(partial + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        *slash = 0;
-        if (mkdir(partial, 0700) != 0 && errno != EEXIST) {
-            return errno;
-        }
-        *slash = '/';
-    }
-    return 0;
 }
 
 /* --- Its files --- */
@@ -140,7 +127,8 @@ static int make_directory(const struct bundle *bundle, const char *place)
 {
     char building[PATH_MAX + 32], path[NODE_PATH_BYTES];
     (void)snprintf(building, sizeof building, "%s.new-%ld", place, (long)getpid());
-    int error = make_parents(place);
+    g_autofree char *parent = g_path_get_dirname(place);
+    int error = g_mkdir_with_parents(parent, 0700) == 0 ? 0 : errno;
     if (error != 0 || mkdir(building, 0700) != 0 || chdir(building) != 0) {
         error = error != 0 ? error : errno;
         rmdir(building);
