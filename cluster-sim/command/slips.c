@@ -1,7 +1,6 @@
 #include "cluster-sim/command/slips.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -1,5 +1,4 @@
 /* Lets the owner read the store, and records the time of the last backup. */
-#include "include/agent.h"
 #include "include/event.h"
 #include "replicate/agent/handlers.h"
 

@@ -1,8 +1,6 @@
 #include "cluster-sim/command/agent/agent.h"
 
-#include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <unistd.h>

@@ -17,7 +17,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/files.h"
-#include "cluster-sim/command/state/placement.h"
 #include "replicate/agent/member.h"
 
 enum { UNIT_BYTES = 4 * PATH_MAX, PRIVILEGED_PORTS = 1024 };

@@ -15,7 +15,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/disks/first_world.h"
-#include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"

@@ -16,7 +16,6 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_print.h"
-#include "crypto/identity.h"
 #include "replicate/agent/member.h"
 
 #define TAKES_NO_PART " takes no part: "

@@ -1,7 +1,6 @@
 #include "cluster-sim/command/backup/backup_write.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

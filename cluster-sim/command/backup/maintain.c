@@ -1,7 +1,6 @@
 /* `backup --list`, `--verify` and `--prune`, which need no cluster. */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "cluster-sim/command/backup/backup.h"
 #include "cluster-sim/command/backup/backup_input.h"

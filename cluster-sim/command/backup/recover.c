@@ -1,6 +1,5 @@
 #include "cluster-sim/command/backup/recover.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>

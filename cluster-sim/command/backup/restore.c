@@ -1,8 +1,6 @@
 /* Restores a backup to a new cluster's initial disks. The nodes' own code encrypts each page with
  * the new key. If the image does not match the backup's digest, no cluster is created. */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/command/backup/backup.h"

@@ -1,7 +1,6 @@
 #include "cluster-sim/command/base/names.h"
 
 #include <glib.h>
-#include <stdint.h>
 #include <string.h>
 
 size_t name_character_bytes(const char *name)

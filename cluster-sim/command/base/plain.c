@@ -3,7 +3,6 @@
 #include <glib.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { CHARACTERS_MAX = 16384, UNKNOWN = 0xfffd };

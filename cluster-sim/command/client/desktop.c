@@ -8,7 +8,6 @@
 
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/command.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/compat/micropython.h"

@@ -12,7 +12,6 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/forward_rule.h"
-#include "include/boot_config.h"
 #include "include/screen.h"
 
 static const struct command_option user_option = {

@@ -14,7 +14,6 @@
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/compat/micropython.h"
-#include "include/boot_config.h"
 
 #define NO_SESSION "there is no such session" /* objects/session/port_sessions.c says so */
 

@@ -18,7 +18,6 @@
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "include/boot_config.h"
 #include "objects/world/port/limits.h"
 
 const struct command_option shell_session_option = {

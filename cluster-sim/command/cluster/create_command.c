@@ -1,10 +1,8 @@
 #include "cluster-sim/command/cluster/create_command.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "cluster-sim/command/base/command.h"
-#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/first_boot.h"

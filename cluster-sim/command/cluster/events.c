@@ -3,7 +3,6 @@
  * It needs no node to run, and of a cluster on one machine no background process. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "cluster-sim/command/base/command.h"

@@ -7,7 +7,6 @@
 #include "consensus/message.h"
 #include "consensus/vote.h"
 #include "replicate/limits.h"
-#include "replicate/node/node.h"
 #include "replicate/store/store_restore_points.h"
 #include "replicate/world/delta.h"
 

@@ -2,7 +2,6 @@
  *
  * The hosts come first, as only the cluster's directory has their names and the keys for them. It
  * is kept until no host has a node, unless the user overrides that. */
-#include <stdio.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/confirm.h"

@@ -1,7 +1,6 @@
 #include "cluster-sim/command/fleet/drain_node.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
@@ -14,7 +13,6 @@
 #include "cluster-sim/command/nodes/move.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
-#include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
 #include "include/agent.h"
 #include "include/roster.h"

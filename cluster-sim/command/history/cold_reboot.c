@@ -11,7 +11,6 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/nodes/cold_marker.h"

@@ -1,6 +1,5 @@
 #include "cluster-sim/command/history/nodes.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"

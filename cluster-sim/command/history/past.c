@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/when.h"
 #include "replicate/world/crash_points.h"

@@ -7,14 +7,12 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/cold_reboot.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/status/status_services.h"
-#include "include/boot_config.h"
 #include "objects/world/services/places.h"
 
 static const struct command_option force_option = {

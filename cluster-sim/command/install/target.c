@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/install/media/installed_disk.h"
 #include "include/boot_config.h"
 #include "include/cpu_features.h"

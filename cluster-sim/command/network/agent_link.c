@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "include/agent.h"
 
 enum { MS_NS = 1000000, READ_BYTES = 16384, LINK_ALIGNMENT = 64, SENTENCE_BYTES = 400 };
 

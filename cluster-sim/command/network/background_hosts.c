@@ -1,7 +1,6 @@
 #include "cluster-sim/command/network/background_hosts.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

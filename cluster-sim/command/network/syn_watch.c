@@ -1,7 +1,5 @@
 #include "cluster-sim/command/network/syn_watch.h"
 
-#include <stdatomic.h>
-
 #include "drivers/ethernet.h"
 
 enum {

@@ -8,7 +8,6 @@
 
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/state/placement.h"
 
 /* Without elevateprivileges=deny: QEMU loads the filter before it calls setuid. The filter sets
  * no_new_privs, so the call is useless afterwards. */

@@ -17,7 +17,6 @@
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
-#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/registry.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"

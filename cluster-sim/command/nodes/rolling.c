@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster-sim/command/base/deadline.h"
 #include "cluster-sim/command/base/file.h"

@@ -1,11 +1,9 @@
 #include "cluster-sim/command/nodes/world_source.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"

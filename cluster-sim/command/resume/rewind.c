@@ -5,7 +5,6 @@
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/confirm.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/history/history.h"

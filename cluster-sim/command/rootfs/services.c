@@ -19,7 +19,6 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/abi.h"
-#include "include/boot_config.h"
 #include "objects/world/services/places.h"
 
 static enum outcome rename_clone(const struct cluster *cluster)

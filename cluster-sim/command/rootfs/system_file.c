@@ -1,6 +1,5 @@
 #include "cluster-sim/command/rootfs/system_file.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>

@@ -1,7 +1,5 @@
 #include "cluster-sim/command/settings/change.h"
 
-#include <stdio.h>
-
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/node_ops.h"

@@ -3,9 +3,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json.h"
-#include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/node_request.h"

@@ -2,7 +2,6 @@
  *
  * The world gets the new setting when it moves to a restarted node. */
 #include <stdio.h>
-#include <string.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/json.h"

@@ -3,7 +3,6 @@
 #include <sched.h>
 #include <stdio.h>
 
-#include "cluster-sim/command/base/progress.h"
 #include "include/abi_cores.h"
 
 enum outcome cores_parse(const struct arguments *arguments, const struct command_option *option,

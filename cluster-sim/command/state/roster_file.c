@@ -1,7 +1,6 @@
 #include "cluster-sim/command/state/roster_file.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 

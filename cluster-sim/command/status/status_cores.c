@@ -1,7 +1,6 @@
 #include "cluster-sim/command/status/status_cores.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "include/abi_cores.h"
 

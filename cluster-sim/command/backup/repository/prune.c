@@ -4,7 +4,6 @@
 
 #include "cluster-sim/command/backup/repository/check.h"
 #include "cluster-sim/command/backup/repository/pack_writer.h"
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "include/check.h"

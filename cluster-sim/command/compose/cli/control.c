@@ -2,7 +2,6 @@
 #include <signal.h>
 
 #include "cluster-sim/command/base/deadline.h"
-#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/cli/options.h"

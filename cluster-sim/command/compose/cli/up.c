@@ -6,7 +6,6 @@
 
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/deadline.h"
-#include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/compose/choice.h"

@@ -4,7 +4,6 @@
 #include <glib.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster-sim/command/compose/file/dotenv.h"

@@ -9,7 +9,6 @@
 #include "cluster-sim/command/compose/file/keys.h"
 #include "cluster-sim/command/compose/file/limits.h"
 #include "cluster-sim/command/compose/file/message.h"
-#include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
 
 /* The parts of an entry. An absent one is empty. */

@@ -12,7 +12,6 @@
 #include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 
 enum { SIGNED_BYTES = offsetof(struct invitation, signature) };

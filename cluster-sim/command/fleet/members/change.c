@@ -15,7 +15,6 @@
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
-#include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
 
 enum { POLL_MS = 200 };

@@ -1,6 +1,5 @@
 #include "cluster-sim/command/nodes/agents/agents.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,8 @@
 /* Is this copy of the cluster's directory current? The agents are asked before a command sends
  * them anything from it. Hosts check bundles themselves (agent/stale_bundle.h), but a blank host
  * has nothing to compare with. */
-#include <stdio.h>
 #include <string.h>
 
-#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/kernel.h"
@@ -12,7 +10,6 @@
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/state/disk.h"
-#include "cluster-sim/command/state/files.h"
 
 #define SUSPENDED "is suspended, as it has the world from before a `recover`; nothing was changed"
 

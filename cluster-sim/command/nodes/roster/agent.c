@@ -1,7 +1,5 @@
 #include "cluster-sim/command/nodes/roster/agent.h"
 
-#include <stdio.h>
-
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/owner_client.h"
 #include "cluster-sim/command/nodes/agents/port.h"

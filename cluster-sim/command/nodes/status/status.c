@@ -1,7 +1,6 @@
 #include "cluster-sim/command/nodes/status/status.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
