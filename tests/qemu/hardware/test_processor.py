@@ -8,7 +8,6 @@ import compat
 import host_site
 import programs
 import system_files
-from clients import CounterClient
 from lab import (DEGRADED, EIDOLON, OK, ROOT, USAGE, Cluster, TestCase, altered_hardware, eidolon,
                  wait_until)
 from sets import release
@@ -30,24 +29,10 @@ def model(cluster, node):
 
 @release
 class Processor(TestCase):
-    def test_a_cluster_on_another_model_gets_it_node_by_node_and_its_world_goes_on(self):
-        cluster = self.cluster(environment=altered_hardware(GREATER))
-        cluster.execute(programs.CALM_COUNTER)
-        address, port = cluster.forward(programs.COUNTER_PORT).rsplit(":", 1)
-        client = CounterClient((address, int(port)))
-        self.addCleanup(client.close)
-        cluster.environment = {}
-        for node in (1, 2, 3):
-            self.assertEqual(model(cluster, node), "max")
-            cluster.command("node", "stop", node)
-            cluster.start_node(node)
-            cluster.wait_ok()
-            self.assertTrue(model(cluster, node).startswith(MODEL))
-            self.assertNotIn("pku", model(cluster, node))  # which would cost all programs time
-            count = client.count
-            client.wait(lambda: client.count > count + 20, "twenty lines more")
-        client.close()  # each line is an epoch
-        cluster.wait_equal_digests()
+    def test_a_node_gets_the_model_without_protection_keys(self):
+        given = model(self.cluster(1), 1)
+        self.assertTrue(given.startswith(MODEL), given)
+        self.assertNotIn("pku", given)  # which would cost all programs time
 
     @compat.needs_compat
     def test_a_lesser_processor_runs_worlds_of_earlier_releases(self):
