@@ -10,6 +10,7 @@
 #include <linux/sched.h>
 #include <linux/stat.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "objects/core/abi_calls.h"
 #include "objects/linux/entry/hooks.h"
@@ -63,7 +64,10 @@ void file_release(struct file *file)
     }
     if (file->kind->close != NULL)
         file->kind->close(file);
-    inode_put(file->inode);
+    if (file->inode != NULL) {
+        file->inode->open_count--;
+        inode_release(file->inode);
+    }
     mount_release(file->mount);
     load_counters()->open_files -= load_counters()->open_files > 0;
     shortage_released(SHORTAGE_OPEN_FILES, load_counters()->open_files,
@@ -91,7 +95,7 @@ bool file_allows(const struct file *file, bool writes)
 struct inode *file_inode(struct file *file)
 {
     if (file->inode == NULL && (file->inode = inode_new(file->kind->mode)) != NULL)
-        inode_get(file->inode);
+        file->inode->open_count++;
     return file->inode;
 }
 
