@@ -11,7 +11,7 @@ enum group_entry_type {
     GROUP_ENTRY_RESET = 2,  /* the image becomes empty at `epoch`; no body */
 };
 
-/* An epoch of this world is a roster (include/roster.h) in one part; `epoch` is its generation. */
+/* An epoch of this world is a roster (include/disk/roster.h) in one part; `epoch` is its generation. */
 #define GROUP_ROSTER_WORLD (UINT32_MAX - 1)
 
 /* 80 bytes, no padding. */

@@ -6,7 +6,7 @@
 #ifndef EIDOLON_CONSENSUS_GROUP_ROSTER_H
 #define EIDOLON_CONSENSUS_GROUP_ROSTER_H
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "include/status.h"
 
 struct group;

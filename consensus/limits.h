@@ -41,7 +41,7 @@ enum {
     LOG_MARKER_MS = 200,
     /* With more unreadable blocks in its log a disk has failed. Each may take seconds to fail. */
     LOG_UNREADABLE_MAX = 8,
-    /* The smallest log region: format of the disk (include/disk_format.h). */
+    /* The smallest log region: format of the disk (include/disk/format.h). */
     LOG_REGION_BYTES_MIN = 16 << 20,
     LOG_REGION_BYTES_MAX = 128 << 20,
 

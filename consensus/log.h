@@ -27,7 +27,7 @@
 
 #include "consensus/group_entry.h"
 #include "consensus/limits.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 #include "include/status.h"
 

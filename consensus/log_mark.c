@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "consensus/log_internal.h"
-#include "include/hash64.h"
-#include "include/roster.h"
+#include "include/disk/hash64.h"
+#include "include/disk/roster.h"
 
 static_assert((size_t)DISK_ROSTER_BLOCK_FIRST * LOG_BLOCK +
                       DISK_ROSTER_COPIES * sizeof(struct roster) <=

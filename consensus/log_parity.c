@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "consensus/log_internal.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/machine_log.h"
 #include "include/machine_read.h"
 

@@ -18,7 +18,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/machine_read.h"
 
 /* A batch that was found. They stand in the memory ring, which is not in use yet. */

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 /* How often a device whose queue was full is asked again. */
 enum { RETRY_NS = 1000000 };

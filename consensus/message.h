@@ -15,7 +15,7 @@
 #include "consensus/group.h"
 #include "consensus/limits.h"
 #include "consensus/message_types.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/status.h"
 
 /* Types on the wire. Numbers are part of the protocol. */

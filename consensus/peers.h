@@ -19,7 +19,7 @@
 
 #include "crypto/identity.h"
 #include "crypto/limits.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 #include "include/status.h"
 

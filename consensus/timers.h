@@ -28,7 +28,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 enum {
     /* The heartbeat interval while the log grows, if the timers adapt. */

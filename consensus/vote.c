@@ -15,7 +15,7 @@
 #include "consensus/limits.h"
 #include "crypto/seal.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/machine_log.h"
 #include "include/machine_read.h"
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "consensus/standing.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 #include "include/status.h"
 

@@ -8,7 +8,7 @@
 #include <aegis/crypto_aead_aegis128l.h>
 
 #include "include/check.h"
-#include "include/cpu_features.h"
+#include "include/disk/cpu_features.h"
 
 enum { NONCE_OFFSET = AEGIS_NONCE_BYTES - crypto_aead_aegis128l_NPUBBYTES, CPUID_AES = 1 << 25 };
 

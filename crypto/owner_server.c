@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "crypto/handshake.h"
-#include "include/agent_rules.h"
+#include "include/agent/rules.h"
 #include "include/check.h"
 
 #define MS_NS UINT64_C(1000000)

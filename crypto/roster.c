@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { KEY_BYTES = 32 };
 

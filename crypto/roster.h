@@ -1,4 +1,4 @@
-/* Writes, checks and decrypts rosters (include/roster.h). Keeps no state.
+/* Writes, checks and decrypts rosters (include/disk/roster.h). Keeps no state.
  *
  * A check returns NULL, or a static sentence that says why the roster is refused. */
 #ifndef EIDOLON_CRYPTO_ROSTER_H
@@ -6,7 +6,7 @@
 
 #include "crypto/identity.h"
 #include "crypto/seal.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 #define ROSTER_OWNER_NAME "owner"
 

@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/status.h"
 
 enum {

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/machine.h"
 
 enum {

@@ -3,7 +3,7 @@
  *
  * Zero-initialised is empty. No allocation; adding costs a few instructions. Bucket 0 is everything below 128 ns; bucket b > 0 starts at
  * histogram_bucket_start(b); the last one is open. Counts stay at their maximum instead of wrapping. Used by replicate/ for the management
- * port (include/management.h), whose readers know the bucket numbers. */
+ * port (include/agent/management.h), whose readers know the bucket numbers. */
 #ifndef EIDOLON_HISTOGRAM_H
 #define EIDOLON_HISTOGRAM_H
 

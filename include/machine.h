@@ -170,11 +170,11 @@ struct machine {
     /* Threads on other cores (include/machine_cores.h). NULL: the machine has one core. */
     struct machine_cores *cores;
 
-    /* What this machine's processor lacks to run programs beside a world's own code (include/abi.h, version 2): words with commas between them.
+    /* What this machine's processor lacks to run programs beside a world's own code (include/abi/abi.h, version 2): words with commas between them.
      * NULL: nothing. */
     const char *lacks_for_programs;
     bool lacks_cpu_v3; /* some of the instructions of x86-64-v3, which ABI_VERSION_AVX needs */
-    const char *accelerator; /* as in include/management.h; NULL: unknown */
+    const char *accelerator; /* as in include/agent/management.h; NULL: unknown */
     bool is_dedicated;       /* not emulated, and not known to share its cores: it rarely stalls */
 
     /* A frame has passed the gate: put it on the wire. The machine may drop it if its own queue is full, as a wire may. */

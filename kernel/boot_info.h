@@ -21,8 +21,8 @@ struct boot_range {
 
 /* In this order on the loader's command line. */
 enum boot_module {
-    BOOT_MODULE_CONFIGURATION, /* include/boot_config.h, and its extensions */
-    BOOT_MODULE_FIRST,         /* include/boot_first.h: a person chose the first start */
+    BOOT_MODULE_CONFIGURATION, /* include/disk/boot_config.h, and its extensions */
+    BOOT_MODULE_FIRST,         /* include/disk/boot_first.h: a person chose the first start */
     BOOT_MODULES,
 };
 

@@ -8,7 +8,7 @@
 #include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "kernel/cores/hardware.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"

@@ -4,7 +4,7 @@
 #include <stddef.h>
 
 #include "drivers/processor.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/paging.h"
 #include "kernel/space.h"
 #include "kernel/world_memory.h"

@@ -1,10 +1,10 @@
 /* Process isolation: while a program runs, the page tables do not map the world's own memory
- * (include/abi_isolation.h).
+ * (include/abi/isolation.h).
  *
  * Each address space has open and closed upper tables (kernel/space.h). A node switches between them
  * by one of two methods:
  *   - ABI_ISOLATION_ROOTS writes CR3. That is correct on every processor, and the only method
- *     for a space that overlaps (include/abi_overlap.h).
+ *     for a space that overlaps (include/abi/overlap.h).
  *   - ABI_ISOLATION_FLUSH changes the first entry of the open root, and executes `invlpg`. Our QEMU
  *     then selects one of its two TLBs for ring 3 (TLB_OF_*). For another QEMU, closing invalidates
  *     ABI_FLUSH_PAGE, which empties the TLB of ring 3, but keeps the kernel's and the jump cache.

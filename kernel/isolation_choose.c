@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "drivers/processor.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "kernel/isolation.h"
 #include "kernel/log.h"

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "include/machine.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 
 enum {
     /* Free memory: what the boot loader told, and one more for each cut. */

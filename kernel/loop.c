@@ -7,7 +7,7 @@
 #include "drivers/serial.h"
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "kernel/cores/hardware.h"
 #include "kernel/cores/lending.h"
 #include "kernel/cores/start.h"

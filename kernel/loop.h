@@ -6,7 +6,7 @@
 #ifndef EIDOLON_KERNEL_LOOP_H
 #define EIDOLON_KERNEL_LOOP_H
 
-#include "include/boot_network.h"
+#include "include/disk/boot_network.h"
 #include "replicate/node/node.h"
 
 /* Start the network for `node`; what arrives is told to it from loop_run. `boot` (checked) and

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_KERNEL_MACHINE_H
 #define EIDOLON_KERNEL_MACHINE_H
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "include/machine.h"
 
 /* Only clocks, entropy, log and `reserve`, for code that runs without a node. After random_init. */

@@ -5,7 +5,7 @@
 
 #include "drivers/serial.h"
 #include "include/check.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "kernel/limits.h"
 
 /* The line that is being gathered; `refusal` is STATUS_OK while it may still become a command. */

@@ -1,4 +1,4 @@
-/* The management port (include/management.h) on the second serial line: gathers command lines, has the node execute them, sends
+/* The management port (include/agent/management.h) on the second serial line: gathers command lines, has the node execute them, sends
  * the answers.
  *
  * Nothing here waits: a command is read only when a whole answer fits into the port's output buffer, so a host that does not

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "kernel/limits.h"
 #include "kernel/memory.h"
 #include "kernel/paging.h"

@@ -1,4 +1,4 @@
-/* The page tables that map a world's own memory, in both windows (include/abi_paging.h).
+/* The page tables that map a world's own memory, in both windows (include/abi/paging.h).
  *
  * The first pages have *fixed* tables: as many pages as the node has frames, and at least those in
  * the first GiB of addresses. So a world that fits in RAM has no others. The tables of all other

@@ -1,7 +1,7 @@
 #include "kernel/probe.h"
 
 #include "drivers/processor.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/paging.h"
 #include "kernel/user.h"
 

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "drivers/processor.h"
-#include "include/abi.h"
-#include "include/abi_cores.h"
-#include "include/abi_defects.h"
-#include "include/abi_overlap.h"
-#include "include/abi_paging.h"
+#include "include/abi/abi.h"
+#include "include/abi/cores.h"
+#include "include/abi/defects.h"
+#include "include/abi/overlap.h"
+#include "include/abi/paging.h"
 #include "kernel/limits.h"
 #include "kernel/space.h"
 #include "kernel/trap.h"

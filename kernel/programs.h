@@ -1,4 +1,4 @@
-/* Kernel support for a world's programs (include/abi.h, version 2). It fills shadow page tables
+/* Kernel support for a world's programs (include/abi/abi.h, version 2). It fills shadow page tables
  * from the world's tables, and forwards other traps to the world's handlers.
  *
  * Each trap takes bounded time, whatever the world's memory contains. Called by kernel/loop.c and

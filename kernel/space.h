@@ -1,11 +1,11 @@
 /* Shadow page tables for a world's programs: a cache of the page tables that the world keeps in its
- * memory (ABI_CALL_SPACE in include/abi.h).
+ * memory (ABI_CALL_SPACE in include/abi/abi.h).
  *
  * At a fault, kernel/programs.c validates the world's entry and installs it here for the MMU.
  * Nothing here is saved, replicated or undone: any entry may be dropped, and a fault restores it.
  * Each address space has two roots, which share all pages of programs and map the kernel above
  * them. Only the *open* one maps the world's own memory. In an overlapping space
- * (include/abi_overlap.h) the *closed* one has pages of the program there.
+ * (include/abi/overlap.h) the *closed* one has pages of the program there.
  *
  * Guarantees, whatever the world's tables contain:
  * - Entries map only this world's frames (RING).

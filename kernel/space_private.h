@@ -18,8 +18,8 @@
 #ifndef EIDOLON_KERNEL_SPACE_PRIVATE_H
 #define EIDOLON_KERNEL_SPACE_PRIVATE_H
 
-#include "include/abi_overlap.h"
-#include "include/abi_paging.h"
+#include "include/abi/overlap.h"
+#include "include/abi/paging.h"
 #include "kernel/limits.h"
 #include "kernel/paging.h"
 #include "kernel/space.h"

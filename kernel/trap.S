@@ -1,6 +1,6 @@
 /* Entry stubs of all 256 vectors. Each leaves a struct trap_frame (kernel/trap.h) and calls trap_kernel or, from ring 3, goes to
  * user_trapped (kernel/user.S) or core_trapped (kernel/cores/entry.S). */
-#include "include/abi_isolation.h"
+#include "include/abi/isolation.h"
 #include "kernel/isolation.h"
 #include "kernel/layout.h"
 #include "kernel/paging.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "drivers/processor.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "include/machine_cores.h"
 #include "kernel/fpu_image.h"

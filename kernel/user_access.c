@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/check.h"
 #include "kernel/space.h"
 #include "kernel/world_memory.h"

@@ -7,7 +7,7 @@
 #ifndef EIDOLON_KERNEL_USER_ACCESS_H
 #define EIDOLON_KERNEL_USER_ACCESS_H
 
-#include "include/abi_overlap.h"
+#include "include/abi/overlap.h"
 #include "kernel/user.h"
 #include "replicate/node/node.h"
 #include "replicate/world/world_rules.h"

@@ -1,7 +1,7 @@
 /* Inspects and redirects ring 3's saved registers. Portable, so tests and the simulator link it. */
 #include <stdio.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/limits.h"
 #include "kernel/trap.h"
 #include "kernel/user.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "drivers/processor.h"
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/check.h"
 #include "kernel/frame_pool.h"
 #include "kernel/limits.h"

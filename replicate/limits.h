@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 
 /* The largest delta of so many pages: each raw with its header, and the world record. */

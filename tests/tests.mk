@@ -19,7 +19,7 @@ include tests/native/native.mk
 programs_elf := $(build)/tests/two_programs.elf
 programs_elf_flags := $(freestanding_flags) -fno-stack-protector -mgeneral-regs-only \
 	$(world_code_model) -mno-red-zone
-$(programs_elf): $(wildcard tests/two_programs/*.[chS] tests/two_programs/*.ld) include/abi.h objects/core/abi_calls.h
+$(programs_elf): $(wildcard tests/two_programs/*.[chS] tests/two_programs/*.ld) include/abi/abi.h objects/core/abi_calls.h
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \

@@ -17,7 +17,7 @@
 #include "cluster-sim/command/slips.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/table.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static enum outcome check_needs(const struct cluster *cluster, const struct command *command)
 {

@@ -3,7 +3,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/store_repair.h"
 #include "replicate/world/world_internal.h"

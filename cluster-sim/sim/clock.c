@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"
 

@@ -7,7 +7,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 void sim_print_timeline(const struct sim *sim)
 {

@@ -39,7 +39,7 @@ void sim_cores_drop(struct sim_node *node);
 void sim_cores_poll(struct sim_node *node);
 /* Between two steps of the world, when core 0 does not hold the node lock. */
 void sim_cores_interleave(struct sim_node *node);
-/* A call of include/abi_cores.h. False: the world waits, and repeats it. */
+/* A call of include/abi/cores.h. False: the world waits, and repeats it. */
 bool sim_cores_call(struct sim_node *node, uint64_t number, uint64_t argument, uint64_t *result);
 /* The node does something that no other core may do. */
 void sim_cores_require_first(struct sim_node *node, const char *action);

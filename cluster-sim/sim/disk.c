@@ -10,7 +10,7 @@
 #include "consensus/group_internal.h"
 #include "crypto/seal.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/roster/roster_disk.h"
 

@@ -5,8 +5,8 @@
 #ifndef EIDOLON_CLUSTER_SIM_FORKS_H
 #define EIDOLON_CLUSTER_SIM_FORKS_H
 
-#include "include/boot_config.h"
-#include "include/roster.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/roster.h"
 
 struct sim;
 struct sim_node;

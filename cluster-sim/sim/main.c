@@ -12,7 +12,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "crypto/random.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/release.h"
 
 enum { LIVENESS_SECONDS = 40, JOBS_MAX = 64, MINUTES_MAX = 10000, RARE_PERCENT = 3, RESTLESS_PAUSE_MS = 200, STORM_INTERVAL_MS = 400 };

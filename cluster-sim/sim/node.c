@@ -8,7 +8,7 @@
 #include "consensus/raft_heap.h"
 #include "crypto/identity.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/store_discard.h"
 

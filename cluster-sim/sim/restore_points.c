@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"

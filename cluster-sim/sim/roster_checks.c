@@ -10,7 +10,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/node/node_internal.h"
 
 void sim_roster_require(struct sim_node *node, bool holds, const char *otherwise)

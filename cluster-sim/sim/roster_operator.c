@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "cluster-sim/sim/sim.h"
+#include "include/agent/management.h"
 #include "include/check.h"
-#include "include/hash64.h"
-#include "include/management.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 
 enum { ASK_MS = 20, INSTALL_MS_MAX = 2000, LINE_BYTES = 256 };

@@ -7,7 +7,7 @@
 #define EIDOLON_CLUSTER_SIM_ROSTERS_H
 
 #include "crypto/roster.h"
-#include "include/boot_ssh.h"
+#include "include/disk/boot_ssh.h"
 
 struct sim;
 struct sim_node;

@@ -8,7 +8,7 @@
 #include "cluster-sim/sim/sim.h"
 #include "consensus/group_internal.h"
 #include "consensus/log_internal.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
 

@@ -4,7 +4,7 @@
  * An action is kept in the registers, so a call that has to wait is repeated before anything else,
  * also on another node. */
 #include "cluster-sim/sim/sim.h"
-#include "include/abi_outages.h"
+#include "include/abi/outages.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_internal.h"

@@ -19,8 +19,8 @@
 #include "cluster-sim/sim/lan.h"
 #include "cluster-sim/sim/paging.h"
 #include "cluster-sim/sim/rosters.h"
-#include "include/boot_config.h"
-#include "include/disk_format.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 #include "replicate/node/node.h"
 

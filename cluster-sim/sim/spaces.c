@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/check.h"
 #include "kernel/paging.h"
 #include "kernel/programs.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/sim/script.h"
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 #include "replicate/node/node_internal.h"
 
 enum { REQUESTS_PER_SWEEP = 8, FILL_ONE_OF = 5, PAGES_MIN = 1200, SMALLEST_POOL_FRAMES = 8192 };

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum {
     SLOT_PAGE_FIRST = 1600,

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 
 enum {

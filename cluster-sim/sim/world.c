@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"
-#include "include/abi.h"
-#include "include/abi_defects.h"
+#include "include/abi/abi.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/image_private.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "drivers/limits.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 enum { FRONT_BYTES = (DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES };
 

@@ -5,8 +5,8 @@
 #ifndef EIDOLON_DRIVERS_DISK_CONTENT_H
 #define EIDOLON_DRIVERS_DISK_CONTENT_H
 
-#include "include/boot_config.h"
-#include "include/disk_info.h"
+#include "include/agent/disk_info.h"
+#include "include/disk/boot_config.h"
 #include "include/status.h"
 
 enum {

@@ -3,7 +3,7 @@
 #define EIDOLON_DRIVERS_DISK_DEVICE_H
 
 #include "drivers/disk/disk_kind.h"
-#include "include/disk_layout.h"
+#include "include/disk/layout.h"
 
 /* As `start` of the driver. Raw requests then work. *bytes is the disk's size. */
 enum status disk_device_open(const struct disk_kind *of, unsigned n, uint64_t *bytes) MUST_CHECK;

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/disk_info.h"
+#include "include/agent/disk_info.h"
 #include "include/status.h"
 
 enum disk_command { DISK_READ, DISK_WRITE, DISK_FLUSH, DISK_DISCARD };

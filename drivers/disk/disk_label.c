@@ -4,7 +4,7 @@
 
 #include "drivers/disk/disk.h"
 #include "drivers/disk/disk_content.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum {
     COPY_OFFSET = DISK_LABEL_COPY_BLOCK * DISK_BLOCK_BYTES,

@@ -6,9 +6,9 @@
 #ifndef EIDOLON_DRIVERS_DISK_LABEL_H
 #define EIDOLON_DRIVERS_DISK_LABEL_H
 
-#include "include/boot_config.h"
-#include "include/disk_format.h"
-#include "include/disk_layout.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
+#include "include/disk/layout.h"
 #include "include/status.h"
 
 #define DISK_LABEL_MAGIC 0x4c42414c4e444945ull /* "EIDNLABL" */

@@ -6,8 +6,8 @@
 #include "drivers/disk/disk_content.h"
 #include "drivers/disk/disk_label.h"
 #include "drivers/disk/gpt.h"
-#include "include/gpt.h"
-#include "include/hash64.h"
+#include "include/disk/gpt.h"
+#include "include/disk/hash64.h"
 
 enum { HEAD_BYTES = (DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS) * DISK_BLOCK_BYTES };
 

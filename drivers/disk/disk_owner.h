@@ -2,8 +2,8 @@
 #ifndef EIDOLON_DRIVERS_DISK_OWNER_H
 #define EIDOLON_DRIVERS_DISK_OWNER_H
 
-#include "include/disk_info.h"
-#include "include/disk_layout.h"
+#include "include/agent/disk_info.h"
+#include "include/disk/layout.h"
 
 /* Set `holds` and the owner in *disk, which has its sizes. *layout is set if it is installed. */
 void disk_owner_find(struct disk_info *disk, struct disk_layout *layout);

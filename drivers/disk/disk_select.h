@@ -4,9 +4,9 @@
 #ifndef EIDOLON_DRIVERS_DISK_SELECT_H
 #define EIDOLON_DRIVERS_DISK_SELECT_H
 
-#include "include/boot_config.h"
-#include "include/disk_info.h"
-#include "include/disk_layout.h"
+#include "include/agent/disk_info.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/layout.h"
 #include "include/status.h"
 
 /* For a node without a built-in agent: open its disk, all of which is its store. If all disks hold

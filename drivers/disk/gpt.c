@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "drivers/platform.h"
-#include "include/gpt.h"
+#include "include/disk/gpt.h"
 #include "include/machine.h"
 
 enum { BLOCK = MACHINE_BLOCK_BYTES };

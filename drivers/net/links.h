@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "drivers/net/net.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "include/status.h"
 
 /* Listen, without peers yet. `boot` and `events` are borrowed for ever. From net_start. */

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/boot_config.h"
-#include "include/boot_network.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_network.h"
 #include "include/machine.h"
 #include "include/status.h"
 

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 /* Begin with the addresses of `boot`. NULL: there are no nodes. */
 void node_macs_start(const struct boot_config *boot);

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/boot_owner.h"
+#include "include/disk/boot_owner.h"
 
 enum owner_address_source {
     OWNER_ADDRESS_NONE, /* not yet, or another machine has it */

@@ -2,7 +2,7 @@
  *
  * Promises:
  * - IDLE: only UDP passes, and only to a port and a group that the world has named
- *   (include/frame_filter.h). Queries of routers and switches are answered here.
+ *   (include/abi/frame_filter.h). Queries of routers and switches are answered here.
  * - Each group is reported when this node learns of it, so also after a failover: by IGMPv2
  *   (RFC 2236) or MLDv1 (RFC 2710). The world itself cannot send MLD.
  *
@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/frame_filter.h"
+#include "include/abi/frame_filter.h"
 
 /* Zeros: the world has asked for nothing. */
 struct world_groups {

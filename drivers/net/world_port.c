@@ -16,7 +16,7 @@
 #include "drivers/nic/card.h"
 #include "drivers/platform.h"
 #include "drivers/timer.h"
-#include "include/object_links.h"
+#include "include/world/object_links.h"
 
 static const uint64_t announce_after_ns[WORLD_ANNOUNCEMENTS] = {0, 50000000, 150000000, 350000000};
 static const uint64_t report_again_after_ns = 1000000000; /* the first report of a group may be lost */

@@ -15,8 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/boot_config.h"
-#include "include/boot_network.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_network.h"
 
 struct net_events;
 

@@ -1,4 +1,4 @@
-/* Keeps the world's VLAN (include/vlan.h) apart from the untagged network. No I/O:
+/* Keeps the world's VLAN (include/world/vlan.h) apart from the untagged network. No I/O:
  * drivers/net/world_port.c calls it.
  *
  * Promises (RING):
@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/vlan.h"
+#include "include/world/vlan.h"
 
 /* Whether the frame has any tag, or names a sender or target in the VLAN's subnet. */
 bool world_vlan_applies(const struct vlan *vlan, const uint8_t *frame, size_t bytes);

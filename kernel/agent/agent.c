@@ -6,7 +6,7 @@
 #include "drivers/net/owner_port.h"
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
-#include "include/agent_rules.h"
+#include "include/agent/rules.h"
 #include "include/check.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"

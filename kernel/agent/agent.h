@@ -4,8 +4,8 @@
 #ifndef EIDOLON_KERNEL_AGENT_AGENT_H
 #define EIDOLON_KERNEL_AGENT_AGENT_H
 
-#include "include/boot_owner.h"
-#include "include/disk_layout.h"
+#include "include/disk/boot_owner.h"
+#include "include/disk/layout.h"
 
 struct node;
 

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "kernel/user.h"
 
 enum { CORE_STACK_BYTES = 64 * 1024 };

@@ -1,7 +1,7 @@
 /* Core 0's side of lending: the calls, and starting and stopping the other cores. */
 #include <string.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/check.h"
 #include "kernel/cores/lending_private.h"
 #include "kernel/world_memory.h"

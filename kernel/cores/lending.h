@@ -1,11 +1,11 @@
-/* Runs the threads that a world lends to other cores (include/abi_cores.h, docs/design.md).
+/* Runs the threads that a world lends to other cores (include/abi/cores.h, docs/design.md).
  *
  * Portable, above kernel/cores/hardware.h, and without globals. All functions except lending_step
  * are for core 0. replicate/ reaches it through include/machine_cores.h. */
 #ifndef EIDOLON_KERNEL_CORES_LENDING_H
 #define EIDOLON_KERNEL_CORES_LENDING_H
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "include/machine_cores.h"
 #include "kernel/user.h"
 #include "replicate/node/node.h"

@@ -12,7 +12,7 @@
 #include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "include/check.h"
-#include "include/cpu_features.h"
+#include "include/disk/cpu_features.h"
 #include "kernel/cores/area.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/layout.h"

@@ -1,5 +1,5 @@
 /* The installer: what the kernel runs in place of a node when it boots from a generic image. It
- * shows an address and a code, and serves include/installer.h. */
+ * shows an address and a code, and serves include/agent/installer.h. */
 #ifndef EIDOLON_KERNEL_INSTALLER_H
 #define EIDOLON_KERNEL_INSTALLER_H
 

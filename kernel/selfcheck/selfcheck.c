@@ -12,7 +12,7 @@
 #include "drivers/smbios.h"
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
-#include "include/cpu_features.h"
+#include "include/disk/cpu_features.h"
 #include "kernel/boot_info.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"

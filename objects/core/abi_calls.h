@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-#include "include/abi.h"
-#include "include/abi_outages.h"
+#include "include/abi/abi.h"
+#include "include/abi/outages.h"
 
 #define ABI_NEVER UINT64_MAX
 
@@ -39,7 +39,7 @@ static inline int abi_outage_is_pending(void)
     return abi_outages()->count != *abi_outages_handled();
 }
 
-/* Returns what include/abi.h says of the call; negative: an error. The compiler refuses code that
+/* Returns what include/abi/abi.h says of the call; negative: an error. The compiler refuses code that
  * drops the result, also by a cast to void. */
 __attribute__((warn_unused_result))
 static inline int64_t abi_call(enum abi_call number, uint64_t a, uint64_t b, uint64_t c)

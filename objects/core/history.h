@@ -1,5 +1,5 @@
 /* Detects that the world was restored from a backup. That starts a new history (timeline), while
- * the original may have continued elsewhere (include/abi.h, `history`).
+ * the original may have continued elsewhere (include/abi/abi.h, `history`).
  *
  * Nothing is sent between such a resume and history_take: the network checks history_is_new before
  * each frame. So a cipher counter of the old history is never reused for different data. */

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/core/world_bounds.h"
 
 /* Where 32-bit counters begin that may wrap, so that every test passes the wrap. */

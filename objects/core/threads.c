@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "include/abi_admins.h"
-#include "include/abi_paging.h"
+#include "include/abi/admins.h"
+#include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "include/object_servers.h"
+#include "include/world/object_servers.h"
 #include "objects/libeidolon/error.h"
 #include "objects/libeidolon/limits.h"
 #include "objects/libeidolon/server.h"

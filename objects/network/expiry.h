@@ -1,4 +1,4 @@
-/* Output that must not leave after a long outage (include/abi_outages.h).
+/* Output that must not leave after a long outage (include/abi/outages.h).
  *
  * A TCP connection has the shortest limit of its writers, also after it is closed. Datagrams have
  * no owner once they are queued, so all of them expire with the shortest limit in the world. */

@@ -6,7 +6,7 @@
 #include <lwip/prot/tcp.h>
 #include <lwip/udp.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/core/state.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/heads.h"

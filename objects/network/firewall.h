@@ -1,4 +1,4 @@
-/* Enforces the list of open ports (include/open_ports.h) on frames from the wire, the VLAN's too.
+/* Enforces the list of open ports (include/world/open_ports.h) on frames from the wire, the VLAN's too.
  * Traffic within the world never comes here. With a list, it promises:
  *
  * 1. A TCP connection is accepted only if a rule matches, or on a port by which the command gets
@@ -11,7 +11,7 @@
 #ifndef OBJECTS_NETWORK_FIREWALL_H
 #define OBJECTS_NETWORK_FIREWALL_H
 
-#include "include/open_ports.h"
+#include "include/world/open_ports.h"
 
 struct abi_frame_slot;
 struct heads;

@@ -9,7 +9,7 @@
 #include <lwip/prot/ip6.h>
 #include <lwip/prot/udp.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/network/heads.h"
 
 #define PACKET_BYTES_MAX 0xffffu

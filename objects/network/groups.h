@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "include/frame_filter.h"
+#include "include/abi/frame_filter.h"
 #include "objects/network/endpoint.h"
 
 struct dgram_socket;

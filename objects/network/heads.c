@@ -6,7 +6,7 @@
 #include <lwip/prot/ethernet.h>
 #include <lwip/prot/ip6.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/network/netns/netns.h"
 #include "objects/network/tcp_index.h"
 

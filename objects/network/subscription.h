@@ -1,4 +1,4 @@
-/* Keeps the node's filter for broadcast and multicast (include/frame_filter.h) up to date.
+/* Keeps the node's filter for broadcast and multicast (include/abi/frame_filter.h) up to date.
  *
  * A datagram socket subscribes with its port, unless it is bound to a unicast address. One with an
  * ephemeral port subscribes only if it has joined a group or set SO_BROADCAST. */

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
 #include "objects/network/heads.h"

@@ -1,4 +1,4 @@
-/* The world's interface on the owner's VLAN (include/vlan.h), which programs see as `eth1`.
+/* The world's interface on the owner's VLAN (include/world/vlan.h), which programs see as `eth1`.
  *
  * It has one IPv4 address and the route to its subnet. It shares the rings and the MAC address with
  * the first interface; the node adds the tag, and keeps the two networks apart. */
@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "include/vlan.h"
+#include "include/world/vlan.h"
 
 struct abi_frame_slot;
 struct netif;

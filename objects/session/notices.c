@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/session/session.h"
 
 enum { PLACES = ABI_NOTICES_MAX - 1, MORE = PLACES };

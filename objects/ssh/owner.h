@@ -1,9 +1,9 @@
 /* The SSH keys that the kernel provides: the host key, and the administrators' public keys. They
- * can change at any time (include/abi_admins.h). */
+ * can change at any time (include/abi/admins.h). */
 #ifndef OBJECTS_SSH_OWNER_H
 #define OBJECTS_SSH_OWNER_H
 
-#include "include/abi_admins.h"
+#include "include/abi/admins.h"
 
 struct owner_keys {
     struct abi_admins admins;

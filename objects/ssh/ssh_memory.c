@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* The pool; zeros in a newer world. Volatile, as this code never writes them. */
 static uint8_t *volatile first;

@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#include "include/screen.h"
+#include "include/world/screen.h"
 #include "objects/web/http.h"
 
 #define ACCESS_KEY_BYTES 32u /* hex digits of a link or key: 128 bits */

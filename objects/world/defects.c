@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"

@@ -3,8 +3,8 @@
 
 #include <asm-generic/errno.h>
 
-#include "include/object_servers.h"
-#include "include/world_identity.h"
+#include "include/world/object_servers.h"
+#include "include/world/world_identity.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/limits.h"
 #include "objects/linux/memory/program_memory.h"

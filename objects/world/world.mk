@@ -26,7 +26,7 @@ $(linux_cold_objects): private own_flags_linux += -Os
 $(linux_cold_objects): objects/world/world.mk
 
 # Functions that tell programs the time without a call, as a library that each finds in its memory.
-$(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld include/abi_isolation.h
+$(build)/linux/vdso.so: objects/linux/memory/vdso.S objects/linux/memory/vdso.ld include/abi/isolation.h
 	@mkdir -p $(@D)
 	$(quiet)$(CC) -I. -shared -nostdlib -Wl,--hash-style=both -Wl,-soname=linux-vdso.so.1 -Wl,--build-id=none \
 		-Wl,-T,objects/linux/memory/vdso.ld $< -o $@
@@ -38,7 +38,7 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 # it brings a small one along.
 systemctl_sources := $(sort $(wildcard objects/programs/systemctl/*.c))
 $(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/systemctl/*.h) \
-		include/container_store.h objects/world/services/places.h objects/world/services/text_form.h
+		include/world/container_store.h objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections \

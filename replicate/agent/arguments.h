@@ -1,8 +1,8 @@
-/* The arguments of requests (include/agent.h). The command uses the last two functions too. */
+/* The arguments of requests (include/agent/agent.h). The command uses the last two functions too. */
 #ifndef EIDOLON_REPLICATE_AGENT_ARGUMENTS_H
 #define EIDOLON_REPLICATE_AGENT_ARGUMENTS_H
 
-#include "include/boot_network.h"
+#include "include/disk/boot_network.h"
 
 /* Parse a decimal number up to `max`. Advance *text past it, and past the space before another
  * word. */

@@ -3,7 +3,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "replicate/decimal.h"
 
 const char *const bundle_part_names[BUNDLE_PARTS] = {

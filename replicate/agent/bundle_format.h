@@ -3,7 +3,7 @@
 #ifndef EIDOLON_REPLICATE_AGENT_BUNDLE_FORMAT_H
 #define EIDOLON_REPLICATE_AGENT_BUNDLE_FORMAT_H
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 #define BUNDLE_HEADING "eidolon-node "
 

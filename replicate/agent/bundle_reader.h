@@ -5,8 +5,8 @@
 
 #include <sodium.h>
 
-#include "include/boot_owner.h"
-#include "include/roster.h"
+#include "include/disk/boot_owner.h"
+#include "include/disk/roster.h"
 #include "replicate/agent/bundle_format.h"
 
 enum { BUNDLE_SUPERBLOCKS = DISK_VOTE_BLOCK_FIRST };

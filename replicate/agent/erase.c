@@ -2,9 +2,9 @@
 
 #include <sodium.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
+#include "include/disk/hash64.h"
 #include "include/event.h"
-#include "include/hash64.h"
 
 enum {
     VOTES_OFFSET = DISK_VOTE_BLOCK_FIRST * DISK_BLOCK_BYTES,

@@ -1,4 +1,4 @@
-/* The first steps of the ordinary requests (include/agent.h), for the table in dispatch.c. */
+/* The first steps of the ordinary requests (include/agent/agent.h), for the table in dispatch.c. */
 #ifndef EIDOLON_REPLICATE_AGENT_HANDLERS_H
 #define EIDOLON_REPLICATE_AGENT_HANDLERS_H
 

@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/disk_layout.h"
+#include "include/disk/layout.h"
 
 enum {
     KERNEL_SLOT_BLOCK_BYTES = 4096, /* of a header, and of the environment */

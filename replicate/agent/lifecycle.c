@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/agent/bundle.h"

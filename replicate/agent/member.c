@@ -3,7 +3,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "replicate/agent/arguments.h"
 
 enum { KEY_BYTES = 32, TIME_SERVER_OFFSET = offsetof(struct boot_config, time_server) };

@@ -7,9 +7,9 @@
 
 #include "crypto/owner_server.h"
 #include "crypto/roster.h"
-#include "include/agent_operation.h"
-#include "include/agent_settings.h"
-#include "include/boot_owner.h"
+#include "include/agent/operation.h"
+#include "include/agent/settings.h"
+#include "include/disk/boot_owner.h"
 
 #define MEMBER_REMOVED "it was removed from the cluster, or replaced"
 #define MEMBER_OTHER_HOLDER "another command holds the operation, or none"

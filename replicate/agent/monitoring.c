@@ -1,7 +1,7 @@
 /* Serves the log, the events and the monitor's key. */
 #include <string.h>
 
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "include/event.h"
 #include "replicate/agent/handlers.h"
 

@@ -1,4 +1,4 @@
-/* Serves `agent operation` (include/agent_operation.h). The lease is in RAM. */
+/* Serves `agent operation` (include/agent/operation.h). The lease is in RAM. */
 #include "replicate/agent/handlers.h"
 #include "replicate/agent/member.h"
 

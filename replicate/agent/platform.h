@@ -5,7 +5,7 @@
 #ifndef EIDOLON_REPLICATE_AGENT_PLATFORM_H
 #define EIDOLON_REPLICATE_AGENT_PLATFORM_H
 
-#include "include/disk_layout.h"
+#include "include/disk/layout.h"
 #include "include/machine.h"
 
 struct owner_keys;

@@ -1,8 +1,8 @@
-/* Passes commands of include/management.h to the node. */
+/* Passes commands of include/agent/management.h to the node. */
 #include <sodium.h>
 #include <string.h>
 
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/agent/handlers.h"
 
 struct answer {

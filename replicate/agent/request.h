@@ -6,7 +6,7 @@
 #ifndef EIDOLON_REPLICATE_AGENT_REQUEST_H
 #define EIDOLON_REPLICATE_AGENT_REQUEST_H
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "replicate/agent/agent.h"
 #include "replicate/agent/arguments.h"
 #include "replicate/agent/journal.h"

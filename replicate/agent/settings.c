@@ -8,7 +8,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "include/boot_owner.h"
+#include "include/disk/boot_owner.h"
 #include "include/event.h"
 #include "replicate/agent/record.h"
 #include "replicate/agent/roster.h"

@@ -1,7 +1,7 @@
 /* Changes the sizes. A machine cannot grow, so sizes that it cannot hold are refused. */
 #include <string.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/agent/erase.h"
 #include "replicate/agent/handlers.h"
 #include "replicate/agent/member.h"

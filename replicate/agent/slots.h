@@ -1,4 +1,4 @@
-/* Kernel upgrades of an installed node: the requests `agent kernel ...` (include/agent.h).
+/* Kernel upgrades of an installed node: the requests `agent kernel ...` (include/agent/agent.h).
  *
  *   1. The running slot's kernel is never written, and during a trial neither is the other slot.
  *   2. A slot is durably void before its kernel changes, and until that is durable and verified.

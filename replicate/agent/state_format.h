@@ -8,13 +8,13 @@
 
 #include <assert.h>
 
-#include "include/agent_operation.h"
-#include "include/agent_rules.h"
-#include "include/agent_settings.h"
-#include "include/boot_owner.h"
-#include "include/disk_layout.h"
+#include "include/agent/operation.h"
+#include "include/agent/rules.h"
+#include "include/agent/settings.h"
+#include "include/disk/boot_owner.h"
+#include "include/disk/layout.h"
+#include "include/disk/roster.h"
 #include "include/machine.h"
-#include "include/roster.h"
 
 #define BUILTIN_RECORD_MAGIC 0x3154415453444945ull /* "EIDSTAT1" */
 

@@ -1,4 +1,4 @@
-/* Executes the installer's requests (include/installer.h). Called by kernel/installer/.
+/* Executes the installer's requests (include/agent/installer.h). Called by kernel/installer/.
  *
  * A disk that holds data is neither read nor written unless the connection has named it for
  * erasure. No node runs beside the installer, so disk I/O blocks. */
@@ -6,7 +6,7 @@
 #define EIDOLON_REPLICATE_INSTALLER_REQUESTS_H
 
 #include "crypto/owner_server.h"
-#include "include/installer.h"
+#include "include/agent/installer.h"
 
 struct installer_platform {
     uint64_t memory_bytes, cpu_features;

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/boot_config.h"
-#include "include/hash64.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node.h"
 
 static bool refuse(char reason[REASON_BYTES_MAX], const char *text)

@@ -16,12 +16,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/boot_config.h"
-#include "include/boot_first.h"
-#include "include/boot_network.h"
-#include "include/boot_ssh.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_first.h"
+#include "include/disk/boot_network.h"
+#include "include/disk/boot_ssh.h"
 #include "include/machine.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "include/status.h"
 
 struct node;
@@ -55,7 +55,7 @@ void node_arp_received(struct node *node, const struct machine_arp *packet);
 /* -- the world, while this node is its host -- */
 /* May ring 3 be entered now? */
 bool node_world_runnable(const struct node *node);
-/* Has the world yet to handle an outage (include/abi_outages.h)? Then no program may run. */
+/* Has the world yet to handle an outage (include/abi/outages.h)? Then no program may run. */
 bool node_world_has_outage(const struct node *node);
 /* As replicate/world/dry_run.h, if this node has time for one. Nothing of the node but node_world_*
  * may be called between the two. */
@@ -69,7 +69,7 @@ uint8_t *node_world_registers(struct node *node);
 void node_world_page_fault(struct node *node, uint64_t address, bool write, bool execute);
 /* Any other fault of the world: it is stopped by an epoch with this reason (at most 200 bytes, text). */
 void node_world_faulted(struct node *node, const char *reason);
-/* A call (include/abi.h). True: done, *result goes to rax. False: the world does not go on now; leave rip at the instruction so that it is executed
+/* A call (include/abi/abi.h). True: done, *result goes to rax. False: the world does not go on now; leave rip at the instruction so that it is executed
  * again when the world runs next. */
 bool node_world_call(struct node *node, uint64_t number, const uint64_t arguments[4], uint64_t *result);
 /* ABI_CALL_CLOCK or _WALL_CLOCK for a lent thread, on any core and without the node lock. False:
@@ -95,7 +95,7 @@ bool node_world_frame_is_overdue(const struct node *node, uint64_t computed_ns);
 
 /* -- management -- */
 typedef void node_answer_fn(void *context, const char *line);
-/* Execute one management command line (include/management.h), without its newline; every answer line goes through `answer`, the last being
+/* Execute one management command line (include/agent/management.h), without its newline; every answer line goes through `answer`, the last being
  * `ok` or `error ...`. */
 void node_management_line(struct node *node, const char *line, size_t bytes, node_answer_fn *answer, void *context);
 /* The epitaph of the previous boot, shown in status; borrowed text. */
@@ -109,14 +109,14 @@ void node_set_first(struct node *node, const struct boot_first *first);
  * elsewhere, or nobody could take it. */
 bool node_leave(struct node *node);
 
-/* What the world is told for ssh (include/boot_ssh.h), before node_start; borrowed for the node's life. */
+/* What the world is told for ssh (include/disk/boot_ssh.h), before node_start; borrowed for the node's life. */
 void node_set_ssh(struct node *node, const struct boot_ssh *ssh);
 
-/* The network that the world is told of (include/boot_network.h), in the same way. Without: that of
+/* The network that the world is told of (include/disk/boot_network.h), in the same way. Without: that of
  * the nodes. */
 void node_set_network(struct node *node, const struct boot_network *network);
 
-/* -- the roster (include/roster.h) -- */
+/* -- the roster (include/disk/roster.h) -- */
 
 /* The ROSTER_BYTES at the end of the boot module, before node_start; copied, of any alignment.
  * Returns NULL, or why they are refused: do not start the node then. */
@@ -130,7 +130,7 @@ const struct roster *node_roster(const struct node *node);
 /* Does it lack this node's key? Then the node has halted. */
 bool node_is_removed(const struct node *node);
 
-/* -- paging (include/abi_paging.h) -- */
+/* -- paging (include/abi/paging.h) -- */
 
 enum node_touch {
     NODE_TOUCH_READY, /* the page has its frame, and is writable if that was asked for */

@@ -1,6 +1,6 @@
 #include "replicate/node/node_cores.h"
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/event.h"
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"

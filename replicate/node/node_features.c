@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "include/cpu_features.h"
+#include "include/disk/cpu_features.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
 

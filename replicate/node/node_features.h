@@ -6,7 +6,7 @@
  *      last, as its log may be the longest, and then hands the leadership on without resuming.
  *   3. An old record may have no features. It is taken to have seen those of the node that wrote
  *      it, if that node reports them. After a start, the others wait a while for that.
- *   4. Only the owner can override this, for one resume (`accept-features`, include/management.h).
+ *   4. Only the owner can override this, for one resume (`accept-features`, include/agent/management.h).
  *
  * A node whose features were never set, as in the simulator, records and checks nothing. */
 #ifndef EIDOLON_REPLICATE_NODE_FEATURES_H
@@ -22,7 +22,7 @@ struct node;
 struct node_answer;
 struct peers_message;
 
-/* NODE_MESSAGE_FEATURES. Sets of features are those of include/cpu_features.h. */
+/* NODE_MESSAGE_FEATURES. Sets of features are those of include/disk/cpu_features.h. */
 struct node_features_message {
     uint64_t features;
     uint64_t accepts; /* 1: the sender resumes the world whatever it lacks */

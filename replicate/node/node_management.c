@@ -1,10 +1,10 @@
-/* The management port's commands (include/management.h). The line comes from outside: bounded, checked, and never a reason to stop. */
+/* The management port's commands (include/agent/management.h). The line comes from outside: bounded, checked, and never a reason to stop. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_backlog.h"
-#include "include/management.h"
+#include "include/abi/backlog.h"
+#include "include/agent/management.h"
 #include "include/release.h"
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"

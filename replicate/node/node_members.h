@@ -4,7 +4,7 @@
 #ifndef EIDOLON_REPLICATE_NODE_MEMBERS_H
 #define EIDOLON_REPLICATE_NODE_MEMBERS_H
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 struct node;
 

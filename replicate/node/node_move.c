@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "consensus/message_types.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/world_frames.h"

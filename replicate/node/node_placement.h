@@ -54,7 +54,7 @@ unsigned node_best_target(const struct node *node);
  * it. Returns the voter; 0: there is none, this node does not lead, or a transfer is under way. */
 unsigned node_give_way(struct node *node);
 
-/* The owner moves the world here: the request `stay` of include/management.h. */
+/* The owner moves the world here: the request `stay` of include/agent/management.h. */
 void node_placement_choose(struct node *node);
 /* The roster prefers or avoids other nodes now, which overrules an earlier choice. */
 void node_placement_preferences_changed(struct node *node);

@@ -1,4 +1,4 @@
-/* What this machine can do at best, measured when the management port asks (`probe`, include/management.h): the figures of the benchmarks stand beside
+/* What this machine can do at best, measured when the management port asks (`probe`, include/agent/management.h): the figures of the benchmarks stand beside
  * these of the same boot.
  *
  * One measurement at a time, one sample a round of the event loop; a sample of the processor's work is a batch, as reading the clock costs as much as
@@ -8,7 +8,7 @@
 
 #include "consensus/message_types.h"
 #include "include/check.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/page_check.h"
 

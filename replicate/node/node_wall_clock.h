@@ -44,7 +44,7 @@ bool wall_clock_is_near(uint64_t one_ns, uint64_t other_ns);
 /* On the leader: adjust the wall clock towards `real_ns`, the majority's time. */
 void node_wall_clock_steer(struct node *node, uint64_t real_ns);
 
-/* The commands `time-step` and `time-suspended` (include/management.h). */
+/* The commands `time-step` and `time-suspended` (include/agent/management.h). */
 void node_wall_clock_step(struct node *node, const struct node_answer *answer);
 void node_wall_clock_suspended(struct node *node, const struct node_answer *answer,
                                const char *seconds);

@@ -83,7 +83,7 @@ MUST_CHECK enum status repair_message(struct node *node, unsigned peer,
                                       const struct peers_message *message);
 /* Begin a pass of the scrub at full speed, unless one is under way. */
 void repair_scrub_now(struct node *node);
-/* The line `store` of the status (include/management.h). */
+/* The line `store` of the status (include/agent/management.h). */
 void repair_say_status(const struct node *node, const struct node_answer *answer);
 
 #endif

@@ -1,4 +1,4 @@
-/* The notices by which `recover` ends a lineage: the cluster under one first key (include/roster.h).
+/* The notices by which `recover` ends a lineage: the cluster under one first key (include/disk/roster.h).
  * Used by the node, and by the command on files. Fixed size, little-endian.
  *
  * A notice names the lineage that has ended, and one of that lineage's administrators signs it.
@@ -10,8 +10,8 @@
 
 #include "crypto/identity.h"
 #include "crypto/seal.h"
+#include "include/disk/roster.h"
 #include "include/machine.h"
-#include "include/roster.h"
 
 #define LINEAGE_MAGIC 0x314c4945u /* "EIL1" */
 

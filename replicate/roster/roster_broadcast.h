@@ -7,8 +7,8 @@
 #define EIDOLON_REPLICATE_ROSTER_BROADCAST_H
 
 #include "crypto/seal.h"
+#include "include/disk/roster.h"
 #include "include/machine.h"
-#include "include/roster.h"
 
 #define ROSTER_DATAGRAM_MAGIC 0x31524945u /* "EIR1" */
 

@@ -1,6 +1,6 @@
 #include "replicate/roster/roster_disk.h"
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 static_assert(ROSTER_DISK_OFFSET + sizeof(struct roster_disk) <=
                   (uint64_t)DISK_PROBE_BULK_BLOCK * DISK_BLOCK_BYTES,

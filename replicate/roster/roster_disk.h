@@ -7,8 +7,8 @@
 #define EIDOLON_REPLICATE_ROSTER_DISK_H
 
 #include "crypto/seal.h"
+#include "include/disk/roster.h"
 #include "include/machine.h"
-#include "include/roster.h"
 
 #define ROSTER_DISK_OFFSET ((uint64_t)DISK_ROSTER_BLOCK_FIRST * DISK_BLOCK_BYTES)
 

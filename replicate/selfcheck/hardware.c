@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_cores.h"
-#include "include/cpu_features.h"
+#include "include/abi/cores.h"
+#include "include/disk/cpu_features.h"
 #include "include/release.h"
 
 enum {

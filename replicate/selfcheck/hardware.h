@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "include/installer.h"
+#include "include/agent/installer.h"
 #include "replicate/selfcheck/report.h"
 
 enum {
@@ -34,7 +34,7 @@ struct selfcheck_hardware {
     const char *watchdog;                              /* NULL: none */
     bool is_uefi, is_virtual, has_tpm;
 
-    uint64_t features;            /* include/cpu_features.h */
+    uint64_t features;            /* include/disk/cpu_features.h */
     const char *missing_features; /* that the kernel requires; NULL: none */
     bool has_v3, has_meltdown, is_meltdown_hidden;
     unsigned cores;

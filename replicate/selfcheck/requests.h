@@ -1,4 +1,4 @@
-/* The self-check's part of the installer's protocol (include/installer.h). Called by
+/* The self-check's part of the installer's protocol (include/agent/installer.h). Called by
  * kernel/selfcheck/. Requests block. Except for `check line`, a reply is `value N`.
  *
  *   check report        close the disk and examine the machine; the number of lines

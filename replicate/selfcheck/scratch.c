@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum {
     SECTOR_BYTES = 512,

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "crypto/seal.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/world/image.h"

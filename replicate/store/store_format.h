@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 enum { STORE_FANOUT = 64, STORE_LEVELS_MAX = 5, STORE_SUMMARY_BYTES = 16 };
 

@@ -1,7 +1,7 @@
 /* The block of the checkpoint's record, which also leads to the table and the ledger. */
 #include <stdio.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/release.h"
 #include "replicate/store/store_private.h"
 

@@ -6,7 +6,7 @@
 #ifndef EIDOLON_REPLICATE_TABLE_FORMAT_H
 #define EIDOLON_REPLICATE_TABLE_FORMAT_H
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/world/restore_point_list.h"
 
 enum { TABLE_BLOCKS = 3, TABLE_REFERENCES_OFFSET = 2048 };

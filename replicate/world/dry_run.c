@@ -2,7 +2,7 @@
  * code is translated. A series ends when the world has done all that it can. */
 #include "replicate/world/dry_run.h"
 
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 

@@ -1,6 +1,6 @@
 #include "replicate/world/epoch_size.h"
 
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 

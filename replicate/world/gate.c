@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "include/abi_outages.h"
-#include "include/abi_rings.h"
+#include "include/abi/outages.h"
+#include "include/abi/rings.h"
 #include "include/check.h"
 #include "replicate/limits.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/world/image.h"

@@ -23,7 +23,7 @@
 
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/world/delta.h"
 

@@ -23,7 +23,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/limits.h"

@@ -1,4 +1,4 @@
-/* Keeps the pages of the world's lock table (include/abi_locks.h) in the image, on any node.
+/* Keeps the pages of the world's lock table (include/abi/locks.h) in the image, on any node.
  *
  * After each change, a *pass* walks the table, reads and locks its pages, and then unlocks the
  * entries that it has not met. Eviction consults the table too, for pages that no pass has met yet.
@@ -9,7 +9,7 @@
 #ifndef EIDOLON_REPLICATE_IMAGE_LOCKS_H
 #define EIDOLON_REPLICATE_IMAGE_LOCKS_H
 
-#include "include/abi_locks.h"
+#include "include/abi/locks.h"
 #include "replicate/world/image.h"
 
 /* The bound, in pages: half of the pool, or all of one that holds the world's whole size. */

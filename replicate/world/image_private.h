@@ -4,7 +4,7 @@
 #ifndef EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 #define EIDOLON_REPLICATE_IMAGE_PRIVATE_H
 
-#include "include/abi_locks.h"
+#include "include/abi/locks.h"
 #include "include/machine_cores.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"

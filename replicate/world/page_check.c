@@ -1,6 +1,6 @@
 #include "replicate/world/page_check.h"
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/limits.h"
 
 enum { STEP_BYTES = 32 };

@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "replicate/world/world_internal.h"

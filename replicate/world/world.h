@@ -13,10 +13,10 @@
 
 #include "consensus/group.h"
 #include "crypto/seal.h"
-#include "include/abi.h"
-#include "include/boot_config.h"
-#include "include/boot_network.h"
-#include "include/boot_ssh.h"
+#include "include/abi/abi.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_network.h"
+#include "include/disk/boot_ssh.h"
 #include "include/histogram.h"
 #include "include/machine.h"
 #include "include/status.h"
@@ -54,10 +54,10 @@ struct world_ops {
     const struct moment_list *(*moments)(void *context);
     /* Log the world's report of a defect: printable ASCII, borrowed. NULL: nobody does. */
     void (*report)(void *context, const char *text);
-    /* The calls of include/abi_crashes.h; `text` is printable ASCII, borrowed. NULL: not served. */
+    /* The calls of include/abi/crashes.h; `text` is printable ASCII, borrowed. NULL: not served. */
     int64_t (*crash_point)(void *context, uint64_t epoch, uint64_t spared);
     int64_t (*crash_event)(void *context, const char *text, bool is_loss);
-    /* ABI_CALL_OUTAGE_EVENT, likewise. NULL: include/abi_outages.h is not served. */
+    /* ABI_CALL_OUTAGE_EVENT, likewise. NULL: include/abi/outages.h is not served. */
     int64_t (*outage_event)(void *context, const char *text);
     /* Does this node hear a majority? Needed only with `outage_event`. */
     bool (*has_majority)(void *context);

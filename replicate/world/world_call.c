@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_backlog.h"
-#include "include/abi_crashes.h"
-#include "include/abi_defects.h"
+#include "include/abi/backlog.h"
+#include "include/abi/crashes.h"
+#include "include/abi/defects.h"
 #include "replicate/world/crash_points.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/restore_point_list.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"

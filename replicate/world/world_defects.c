@@ -1,7 +1,7 @@
-/* What a world may ask for after a defect of its own code (include/abi_defects.h). */
+/* What a world may ask for after a defect of its own code (include/abi/defects.h). */
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "replicate/world/world_internal.h"

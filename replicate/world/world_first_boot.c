@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/elf.h"
+#include "include/abi/elf.h"
 #include "include/machine_log.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/world/world_internal.h"
 
 enum { LOAD_SEGMENTS_MAX = 6 };

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/status.h"
 
 struct world;

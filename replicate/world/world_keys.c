@@ -1,8 +1,8 @@
 #include "replicate/world/world_keys.h"
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "replicate/world/world_internal.h"
 
 static_assert((int)ABI_ADMINS_MAX == ROSTER_ADMINS_MAX, "the world admits all of them");

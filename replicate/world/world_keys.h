@@ -1,11 +1,11 @@
-/* Gives the world its ssh host key and its administrators (include/abi_admins.h).
+/* Gives the world its ssh host key and its administrators (include/abi/admins.h).
  *
  * They come from the roster, or else from the boot module. They are written at every resume, so
  * neither a failover nor a rewind brings a revoked key back. */
 #ifndef EIDOLON_REPLICATE_WORLD_KEYS_H
 #define EIDOLON_REPLICATE_WORLD_KEYS_H
 
-#include "include/abi_admins.h"
+#include "include/abi/admins.h"
 
 struct roster_head;
 struct world;

@@ -1,6 +1,6 @@
 #include "replicate/world/world_outage.h"
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 

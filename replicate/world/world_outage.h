@@ -1,4 +1,4 @@
-/* Measures outages for a world that has a limit on them (include/abi_outages.h).
+/* Measures outages for a world that has a limit on them (include/abi/outages.h).
  *
  * An outage is the time since the world was last available, by its wall clock, which includes power
  * failures. The world is available on a leader that has committed an epoch and can run it: up to
@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi_outages.h"
+#include "include/abi/outages.h"
 
 struct world;
 

@@ -1,11 +1,11 @@
-/* A world whose pages are not all in memory (include/abi_paging.h, docs/storage.md).
+/* A world whose pages are not all in memory (include/abi/paging.h, docs/storage.md).
  *
  * Owns the reads that are under way for the world. A miss never blocks the node, and nothing here
  * writes into the world. Called by replicate/node, from the event loop only. */
 #ifndef EIDOLON_REPLICATE_WORLD_PAGING_H
 #define EIDOLON_REPLICATE_WORLD_PAGING_H
 
-#include "include/abi_locks.h"
+#include "include/abi/locks.h"
 #include "replicate/world/world.h"
 
 /* As image_restart; all reads are forgotten. Not while running the world. */
@@ -35,7 +35,7 @@ MUST_CHECK enum status world_paging_failure(struct world *world, uint32_t *page)
 /* A world that waits for a page repeats its access. */
 void world_paging_retry(struct world *world);
 
-/* As the line `paging` of include/management.h. */
+/* As the line `paging` of include/agent/management.h. */
 struct world_paging_facts {
     uint64_t misses, throttles, waited_ns;
     uint64_t stalls; /* how often the whole world paused for a page */

@@ -3,8 +3,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "include/abi.h"
-#include "include/boot_config.h"
+#include "include/abi/abi.h"
+#include "include/disk/boot_config.h"
 #include "include/machine.h"
 
 static bool segment_valid(const struct world_segment *segment, uint64_t pages_max)

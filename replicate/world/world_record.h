@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "include/status.h"
 
 /* The one world of a cluster, in seals, deltas, entries of the log and the ABI page. */
@@ -20,7 +20,7 @@ enum { WORLD_NUMBER = 1 };
 enum { WORLD_SEGMENTS_MAX = 12, WORLD_REGISTERS_BYTES = 1024, WORLD_REASON_BYTES = 216 };
 
 /* In `registers`, where an old record has zeros: 8 bytes with the processor features that the
- * world has seen (include/cpu_features.h). */
+ * world has seen (include/disk/cpu_features.h). */
 enum { WORLD_REGISTERS_FEATURES_OFFSET = 288 };
 
 /* Likewise: not zero while an isolated program runs, and not the world's own code; and for how many

@@ -1,7 +1,7 @@
-/* How far the world has come in its frame rings, and what a freeze erases (include/abi_rings.h). */
+/* How far the world has come in its frame rings, and what a freeze erases (include/abi/rings.h). */
 #include <string.h>
 
-#include "include/abi_rings.h"
+#include "include/abi/rings.h"
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 

@@ -1,8 +1,8 @@
 #include "replicate/world/world_rules.h"
 
-#include "include/abi_crashes.h"
-#include "include/abi_defects.h"
-#include "include/abi_outages.h"
+#include "include/abi/crashes.h"
+#include "include/abi/defects.h"
+#include "include/abi/outages.h"
 #include "replicate/limits.h"
 
 enum { STACK_BYTES = 256 * 1024, GUARD_BYTES = 64 * 1024, HEAP_BYTES_MIN = 1024 * 1024 };

@@ -1,4 +1,4 @@
-/* The rules of the world ABI (include/abi.h): where a world's memory lies, and which calls and page
+/* The rules of the world ABI (include/abi/abi.h): where a world's memory lies, and which calls and page
  * table entries are valid.
  *
  * Pure functions without state or I/O. The kernel decides by them, and so does tests/world/world_run,
@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "include/machine.h"
 #include "include/status.h"
 #include "replicate/world/world_record.h"

@@ -11,7 +11,7 @@ from instruments import Metrics, percentile, probe_again, probe_all, require_hos
 from lab import ROOT, Connection, wait_until
 
 MEBIBYTE = 1 << 20
-# What the probes `bulk` and `stream` carry, and `read` (include/management.h).
+# What the probes `bulk` and `stream` carry, and `read` (include/agent/management.h).
 BULK_BYTES = STREAM_BYTES = 768 * 1024
 READ_BYTES = 256 * 1024
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/node.h"
 #include "tests/fuzz/support/fuzz.h"
 

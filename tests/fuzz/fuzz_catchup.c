@@ -5,7 +5,7 @@
 
 #include "consensus/message.h"
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/catchup/catchup_private.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/store_fill.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/world/delta.h"
 #include "replicate/world/image.h"
 #include "tests/fuzz/support/fuzz.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "tests/fuzz/hosted/blocks.h"
 #include "tests/fuzz/hosted/hosted.h"
 #include "tests/fuzz/support/fuzz.h"

@@ -6,7 +6,7 @@
 #include "consensus/group_internal.h"
 #include "consensus/message.h"
 #include "crypto/random.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/fuzz/support/fuzz_log.h"
 
 enum { SELF = 2, NODES = 3, STEPS_MAX = 50, INCARNATION = 1, DISK_BYTES = 18 << 20 };

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "consensus/log_internal.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/fuzz/support/fuzz_log.h"
 
 enum { OFFSET = 1 << 20, REGION_BYTES = 768 << 10 };

@@ -4,7 +4,7 @@
 
 #include "crypto/identity.h"
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/management.c" /* metal code is in no host library */
 #include "tests/fuzz/support/fuzz.h"
 

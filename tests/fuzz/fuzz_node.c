@@ -5,7 +5,7 @@
 
 #include "consensus/message_types.h"
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/limits.h"
 #include "replicate/node/node_internal.h"
 #include "tests/fuzz/support/fuzz.h"

@@ -3,7 +3,7 @@
  * more bytes. */
 #include <string.h>
 
-#include "include/agent_rules.h"
+#include "include/agent/rules.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/owner_rig.h"
 

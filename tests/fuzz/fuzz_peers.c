@@ -6,7 +6,7 @@
 #include "consensus/peers.h"
 #include "crypto/channel.h"
 #include "crypto/random.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "tests/fuzz/support/fuzz.h"
 
 enum { SELF = 2, PEER = 1, WIRE_MAX = 8192, STEPS_MAX = 30 };

@@ -4,7 +4,7 @@
  * Input: entries for tables, then what happens. */
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "include/check.h"
 #include "kernel/programs.h"
 #include "kernel/space_private.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/store/store_format.h"
 #include "replicate/store/store_repair.h"
 #include "replicate/world/image.h"

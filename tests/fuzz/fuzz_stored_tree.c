@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/disks/stored_layout.h"
 #include "cluster-sim/command/disks/tree_archive.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/world/tar/tar_reader.h"

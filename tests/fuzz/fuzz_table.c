@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/store/store_private.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/store_fill.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/limits.h"
 #include "replicate/node/node.h"
 #include "replicate/world/world.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "crypto/random.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/node/node.h"
 #include "replicate/world/world_internal.h"
 #include "tests/fuzz/support/fuzz.h"

@@ -1,7 +1,7 @@
 /* The world record, as a delta, a disk or a manifest brings it. Input: a byte of what is mended, then the record. */
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/machine.h"
 #include "replicate/world/world_record.h"
 #include "tests/fuzz/support/fuzz.h"

@@ -19,8 +19,8 @@ $(world_run): $(call objects_of,host,replicate/world/world_rules.c)
 refusals_elf := $(build)/tests/refusals.elf
 far_window_elf := $(build)/tests/far_window.elf
 $(refusals_elf): tests/world/refusals/world.c
-$(far_window_elf): tests/qemu/hardware/far_window/world.c include/abi_paging.h
-$(refusals_elf) $(far_window_elf): tests/two_programs/world.ld objects/world/note.S include/abi.h objects/core/abi_calls.h
+$(far_window_elf): tests/qemu/hardware/far_window/world.c include/abi/paging.h
+$(refusals_elf) $(far_window_elf): tests/two_programs/world.ld objects/world/note.S include/abi/abi.h objects/core/abi_calls.h
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(own_flags) $(programs_elf_flags) -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,max-page-size=4096 \

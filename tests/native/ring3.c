@@ -9,8 +9,8 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 
-#include "include/abi.h"
-#include "include/abi_isolation.h"
+#include "include/abi/abi.h"
+#include "include/abi/isolation.h"
 #include "kernel/epitaph.h"
 #include "kernel/isolation.h"
 #include "kernel/paging.h"

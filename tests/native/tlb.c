@@ -3,8 +3,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "include/abi_overlap.h"
-#include "include/abi_paging.h"
+#include "include/abi/overlap.h"
+#include "include/abi/paging.h"
 #include "kernel/isolation.h"
 #include "kernel/paging.h"
 #include "tests/native/host.h"

@@ -11,7 +11,7 @@ class NoticeTest(ControlTest):
     def notices(self):
         """{text: until when it holds, by the world's clock}"""
         self.world.value("0")  # what was due has had its turn
-        page = bytes.fromhex(self.world.command("notices"))  # include/abi.h
+        page = bytes.fromhex(self.world.command("notices"))  # include/abi/abi.h
         self.assertEqual(page[0] % 2, 0)
         entries = struct.iter_unpack("<Q120s", page[128:])
         return {text.rstrip(b"\0").decode(): until for until, text in entries if text[0]}

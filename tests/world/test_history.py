@@ -32,7 +32,7 @@ inner = socket.socket(); inner.bind(('', {port})); inner.listen()
 near = socket.socket(); near.connect(('{address}', {port}))
 far = inner.accept()[0]
 """
-STILL = 2**64 - 1  # include/abi.h
+STILL = 2**64 - 1  # include/abi/abi.h
 # One that sleeps, and one that never does.
 COUNTERS = """
 import time, _thread

@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "include/frame_filter.h"
+#include "include/abi/frame_filter.h"
 #include "tests/world/world_run.h"
 
 #define SILENCE_MAX_S 3600 /* of a client at a port for those that speak */

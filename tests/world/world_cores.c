@@ -1,6 +1,6 @@
 /* Other cores that never execute an instruction: ABI_CALL_LEND returns each thread late and
  * unchanged. HAND_OFF=N in the environment or `cores N` sets their number. Without either, the
- * node has one core. The world stops if it breaks a rule of include/abi_cores.h.
+ * node has one core. The world stops if it breaks a rule of include/abi/cores.h.
  *
  *   cores N   the setting from the next resume on; 0: one core, and no loans
  *   stall N   1: threads seem to compute until they are recalled; 0: they return again
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "tests/world/world_run.h"
 
 #define DELAY_NS 200000

@@ -1,4 +1,4 @@
-/* A node's cache of the heap (include/abi_paging.h). An evicted page keeps its content and loses its
+/* A node's cache of the heap (include/abi/paging.h). An evicted page keeps its content and loses its
  * rights, so that the next access is a miss. Without `cache` the kernel is one that does not page.
  *
  * Commands, which are refused with carriers:

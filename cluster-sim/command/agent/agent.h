@@ -2,7 +2,7 @@
  *
  * It works in the node's directory (node_directory.h) and restarts QEMU whenever that exits, unless
  * the cluster's owner has stopped the node. It holds the node's management port and log, and serves
- * the owner's requests (include/agent.h) in one event loop that never blocks on a client.
+ * the owner's requests (include/agent/agent.h) in one event loop that never blocks on a client.
  *
  *   wanted, running   QEMU exits -> wanted, down
  *   wanted, down      the backoff expires -> wanted, running; an early exit doubles the backoff

@@ -1,4 +1,4 @@
-/* A graceful stop first moves the world away (`leave`, include/management.h), so that clients wait
+/* A graceful stop first moves the world away (`leave`, include/agent/management.h), so that clients wait
  * for a switchover instead of a failover. The request is repeated until the node has left, for at
  * most COMMAND_LEAVE_MS. A kernel that does not support it is stopped at once. */
 #include <signal.h>
@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/agent/agent.h"
 #include "cluster-sim/command/base/file.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 
 void agent_leave(struct agent *agent, uint64_t ticket)
 {

@@ -15,7 +15,7 @@
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 enum {
     BASE64 = sodium_base64_VARIANT_ORIGINAL,

@@ -1,4 +1,4 @@
-/* Handles the owner's requests to a node's agent (include/agent.h). */
+/* Handles the owner's requests to a node's agent (include/agent/agent.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -20,8 +20,8 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
 #include "cluster-sim/command/state/host_space.h"
-#include "include/agent.h"
-#include "include/agent_rules.h"
+#include "include/agent/agent.h"
+#include "include/agent/rules.h"
 #include "include/release.h"
 
 enum { ANSWER_BYTES = OWNER_ANSWER_BYTES_MAX + 1, REASON_BYTES = 320 };

@@ -1,4 +1,4 @@
-/* Receives a kernel or a bundle in chunks (include/agent.h). The node's files do not change until
+/* Receives a kernel or a bundle in chunks (include/agent/agent.h). The node's files do not change until
  * the upload is complete. */
 #include <fcntl.h>
 #include <sodium.h>

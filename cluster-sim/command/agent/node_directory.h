@@ -6,7 +6,7 @@
  *   monitor.pub             the public key for read-only access (monitor.h), or `none`
  *   monitor.revoked         the keys that it has replaced
  *   nodeN/boot.conf.before  the configuration that the last bundle replaced
- *   seed.next               identities that wait for a roster (include/agent_settings.h)
+ *   seed.next               identities that wait for a roster (include/agent/settings.h)
  *   changed                 exists if `agent configure` has changed the node since its start
  *   operation               the record of operations (state/operation_file.h)
  *   bundle.part             a bundle that the owner is uploading

@@ -4,10 +4,10 @@
 
 #include <assert.h>
 
-#include "include/abi.h"
-#include "include/boot_config.h"
-#include "include/disk_format.h"
-#include "include/management.h"
+#include "include/abi/abi.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
+#include "include/agent/management.h"
 #include "include/q35.h"
 
 enum {

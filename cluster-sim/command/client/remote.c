@@ -15,7 +15,7 @@
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 enum { LOOK_IDLE_MS = 5000 };
 

@@ -32,7 +32,7 @@
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/compat/micropython.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static const struct command_option watch_option = {
     "--watch", .help = "restart the program when a file changes"};

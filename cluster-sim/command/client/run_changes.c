@@ -12,7 +12,7 @@
 #include "cluster-sim/command/client/run_linux.h"
 #include "cluster-sim/command/client/run_undo.h"
 #include "include/check.h"
-#include "include/container_edits.h"
+#include "include/world/container_edits.h"
 #include "objects/programs/file_stream/walk.h"
 
 /* A record has "MODE CHECKSUM BYTES:NAME" and a NUL for each file, in hexadecimal. */

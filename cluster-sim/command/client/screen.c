@@ -12,7 +12,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/forward_rule.h"
-#include "include/screen.h"
+#include "include/world/screen.h"
 
 static const struct command_option user_option = {
     "--user", "NAME", .help = "the user of the world whose screen it is",

@@ -22,7 +22,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "cluster-sim/command/state/ssh_settings.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static const struct command_option config_option = {
     "--config",

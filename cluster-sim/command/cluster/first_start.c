@@ -6,7 +6,7 @@
 
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 enum { HEAD_BLOCKS = DISK_VOTE_BLOCK_FIRST + DISK_VOTE_BLOCKS };
 

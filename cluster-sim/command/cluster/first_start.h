@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/boot_first.h"
+#include "include/disk/boot_first.h"
 
 /* False: the initial disk is not here, or the node has already run, so that a blank disk may only
  * rejoin (NO-AMNESIA in docs/design.md). */

@@ -19,7 +19,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static volatile sig_atomic_t interrupted;
 static enum outcome started; /* DEGRADED: not all nodes were */

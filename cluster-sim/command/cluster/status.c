@@ -16,7 +16,7 @@
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "cluster-sim/command/status/status_sizes.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static const struct command_option format_option = {
     "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};

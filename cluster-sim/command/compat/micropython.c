@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 enum outcome micropython_refuse(const struct cluster *cluster, const char *what)
 {

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 enum { LIST_NAME_BYTES = COMPOSE_SOURCE_BYTES + sizeof CONTAINER_COPY_LIST };
 

@@ -18,7 +18,7 @@
 #include "cluster-sim/command/compose/services.h"
 #include "cluster-sim/command/compose/undo.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 const struct command_option down_volumes_option = {
     "--volumes", .letter = 'v',

@@ -10,8 +10,8 @@
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "include/check.h"
-#include "include/container_edits.h"
-#include "include/container_store.h"
+#include "include/world/container_edits.h"
+#include "include/world/container_store.h"
 
 #define NO_FILE "0 0 0 0"
 

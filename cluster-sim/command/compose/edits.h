@@ -1,6 +1,6 @@
 /* What `up` sends for a writable bind mount: all of it the first time, and later the files that have
  * changed on the workstation since the last `up`. The runtime decides which of those can be applied
- * without losing what a service wrote (include/container_edits.h). */
+ * without losing what a service wrote (include/world/container_edits.h). */
 #ifndef EIDOLON_COMMAND_COMPOSE_EDITS_H
 #define EIDOLON_COMMAND_COMPOSE_EDITS_H
 

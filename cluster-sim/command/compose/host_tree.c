@@ -9,8 +9,8 @@
 
 #include "cluster-sim/command/rootfs/limits.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/container_edits.h"
-#include "include/container_store.h"
+#include "include/world/container_edits.h"
+#include "include/world/container_store.h"
 #include "objects/programs/file_stream/walk.h"
 
 struct tree {

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/compose/compat/old_binds.h"
 #include "cluster-sim/command/compose/copies.h"
 #include "cluster-sim/command/compose/host_tree.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 /* --- Sources --- */
 

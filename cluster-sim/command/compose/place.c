@@ -22,7 +22,7 @@
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
 #include "cluster-sim/command/state/monitor.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 const struct command_option up_nodes_option = {
     "--nodes", "N", .help = "of a new cluster: 1, 3 or 5", .fallback = "3"};

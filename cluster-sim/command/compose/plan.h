@@ -9,7 +9,7 @@
 #include "cluster-sim/command/compose/upload.h"
 #include "cluster-sim/command/rootfs/image/image.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 
 struct plan_service {
     const char *name;

@@ -18,9 +18,9 @@
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/upload.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/boot_config.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/disk/boot_config.h"
+#include "include/world/container_store.h"
 
 enum { LINE_CHARACTERS_MAX = 1024 };
 

@@ -1,4 +1,4 @@
-/* Calls of the container runtime in the world (include/container_store.h). `what` is the command,
+/* Calls of the container runtime in the world (include/world/container_store.h). `what` is the command,
  * for messages. All failures are reported.
  *
  * Its report becomes this object, which the caller frees:

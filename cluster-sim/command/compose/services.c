@@ -13,7 +13,7 @@
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 static const struct command_option format_option = {
     "-o", "table|json|prometheus", .help = "output format", .fallback = "table", OPTION_OUTPUT};

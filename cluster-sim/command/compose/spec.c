@@ -11,7 +11,7 @@
 #include "cluster-sim/command/compose/networks.h"
 #include "cluster-sim/command/compose/one_off.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 enum { NS_PER_MS = 1000000, SPEC_VERSION = 3, DIGEST_BYTES = 2 * COMPOSE_KEY_BYTES + 1 };
 

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 #define RECORD_KEY "record="
 

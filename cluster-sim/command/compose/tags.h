@@ -1,4 +1,4 @@
-/* The world's record of the image that a reference names (include/container_store.h). With it, `up`
+/* The world's record of the image that a reference names (include/world/container_store.h). With it, `up`
  * needs neither a registry nor the cache. */
 #ifndef EIDOLON_COMMAND_COMPOSE_TAGS_H
 #define EIDOLON_COMMAND_COMPOSE_TAGS_H

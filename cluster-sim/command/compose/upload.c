@@ -9,7 +9,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 enum { WORLD_PAGE_BYTES = 4096 };
 

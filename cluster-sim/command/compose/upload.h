@@ -1,5 +1,5 @@
 /* Files for a world, collected as tar archives on this machine and sent when all are there. Paths
- * are absolute, or relative to the world's directory CONTAINER_STORE (include/container_store.h). A
+ * are absolute, or relative to the world's directory CONTAINER_STORE (include/world/container_store.h). A
  * returned string is an error text; NULL: success. */
 #ifndef EIDOLON_COMMAND_COMPOSE_UPLOAD_H
 #define EIDOLON_COMMAND_COMPOSE_UPLOAD_H
@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/rootfs/scratch.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 
 /* Initialize it to zeros. */
 struct upload {

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/limits.h"
-#include "include/abi.h"
-#include "include/abi_cores.h"
+#include "include/abi/abi.h"
+#include "include/abi/cores.h"
 
 static bool is_text(const char *text, size_t bytes)
 {

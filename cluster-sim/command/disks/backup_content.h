@@ -19,9 +19,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/boot_config.h"
-#include "include/boot_ssh.h"
-#include "include/roster.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_ssh.h"
+#include "include/disk/roster.h"
 #include "include/status.h"
 #include "replicate/world/retention.h"
 #include "replicate/world/world_record.h"
@@ -61,7 +61,7 @@ struct backup_facts {
 
 /* The inputs of the nodes' boot configurations, besides DIR/cluster. */
 struct backup_directory {
-    uint64_t history; /* include/boot_network.h */
+    uint64_t history; /* include/disk/boot_network.h */
     uint8_t sealing_key[32];
     uint8_t identity_seeds[BOOT_CONFIG_NODES_MAX][32];
 };

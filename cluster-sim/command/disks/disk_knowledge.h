@@ -7,7 +7,7 @@
 #include "cluster-sim/command/disks/page_view.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "consensus/standing.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 

@@ -11,7 +11,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum {
     COMPRESSION = 3, /* Zstandard's usual one: as fast as a disk */

@@ -17,7 +17,7 @@
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/agent/bundle_format.h"
 #include "replicate/world/restore_point_list.h"
 

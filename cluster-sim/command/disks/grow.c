@@ -10,7 +10,7 @@
 #include "cluster-sim/command/base/process.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 bool grow_keeps_disk(uint64_t from_bytes, uint64_t to_bytes)
 {

@@ -4,7 +4,7 @@
 #define EIDOLON_COMMAND_DISKS_KEY_RING_H
 
 #include "cluster-sim/command/disks/store_file.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 /* Secret. */
 struct key_ring {

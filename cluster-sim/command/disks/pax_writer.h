@@ -1,4 +1,4 @@
-/* Writes a pax archive for a world (include/tar_extensions.h). libarchive cannot write those
+/* Writes a pax archive for a world (include/world/tar_extensions.h). libarchive cannot write those
  * extensions: it has no interface for custom pax records or member types. */
 #ifndef EIDOLON_COMMAND_DISKS_PAX_WRITER_H
 #define EIDOLON_COMMAND_DISKS_PAX_WRITER_H

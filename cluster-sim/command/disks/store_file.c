@@ -11,7 +11,7 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/disks/key_ring.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/store/store_rescue.h"
 

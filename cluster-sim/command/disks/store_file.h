@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "crypto/seal.h"
-#include "include/boot_config.h"
-#include "include/disk_format.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
 #include "replicate/store/store_restore_points.h"
 
 struct key_ring;

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "cluster-sim/command/disks/stored_layout.h"
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 
 enum {
     CACHED_PAGES = 4096,

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "include/system_settings.h"
-#include "include/tar_extensions.h"
+#include "include/world/system_settings.h"
+#include "include/world/tar_extensions.h"
 
 /* A file with more extents than one member takes gets the others by way of this one. */
 #define PART_PATH SETTINGS_DIRECTORY "/part"

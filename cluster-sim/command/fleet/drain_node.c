@@ -14,8 +14,8 @@
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/agent.h"
-#include "include/roster.h"
+#include "include/agent/agent.h"
+#include "include/disk/roster.h"
 
 enum { POLL_MS = 250 };
 

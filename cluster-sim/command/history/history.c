@@ -13,7 +13,7 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static struct past past;
 static struct cluster_status status;

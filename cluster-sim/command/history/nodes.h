@@ -1,4 +1,4 @@
-/* Requests about restore points (include/management.h), which tolerate the failure of any node.
+/* Requests about restore points (include/agent/management.h), which tolerate the failure of any node.
  * Works in the cluster's directory. `what` is the command, for messages. */
 #ifndef EIDOLON_COMMAND_PAST_NODES_H
 #define EIDOLON_COMMAND_PAST_NODES_H

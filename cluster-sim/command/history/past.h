@@ -32,7 +32,7 @@ struct past {
     struct restore_point points[MOMENTS_MAX]; /* the oldest first */
 };
 
-/* Parse a node's answer to `moments` (include/management.h), ignoring words and lines that a later
+/* Parse a node's answer to `moments` (include/agent/management.h), ignoring words and lines that a later
  * release adds. False: malformed. */
 MUST_CHECK bool past_parse(struct past *past, const char *answer);
 

@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "replicate/installer/code.h"
 
 static enum outcome parse_code(const char *code, struct installer_code *parsed)

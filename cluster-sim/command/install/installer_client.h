@@ -1,10 +1,10 @@
-/* The command's connection to a machine that runs the installer (include/installer.h). */
+/* The command's connection to a machine that runs the installer (include/agent/installer.h). */
 #ifndef EIDOLON_COMMAND_INSTALLER_CLIENT_H
 #define EIDOLON_COMMAND_INSTALLER_CLIENT_H
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/network/owner_client.h"
-#include "include/installer.h"
+#include "include/agent/installer.h"
 
 /* The timeout of a request that waits for disks: twice that of a disk command. */
 enum { INSTALLER_REQUEST_MS = 60000 };

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/install/media/installed_disk.h"
-#include "include/boot_config.h"
-#include "include/cpu_features.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/cpu_features.h"
 #include "replicate/agent/limits.h"
 
 /* --- The choice of a disk --- */

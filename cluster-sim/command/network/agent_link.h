@@ -1,4 +1,4 @@
-/* The workstation's client of one node's agent (include/agent.h). It connects on demand,
+/* The workstation's client of one node's agent (include/agent/agent.h). It connects on demand,
  * authenticates the agent and never blocks; each request has a deadline. The background process
  * uses it for nodes on hosts, as it uses management.h for local ones.
  *

@@ -23,7 +23,7 @@
  *   reload                        read the members, hosts and keys in DIR again
  *   quit
  *
- * The nodes of a cluster on hosts have agents there (background_hosts.h): `manage` reaches those, also with a line for the agent (include/agent.h), and
+ * The nodes of a cluster on hosts have agents there (background_hosts.h): `manage` reaches those, also with a line for the agent (include/agent/agent.h), and
  * whatever needs the switch is refused. */
 #ifndef EIDOLON_COMMAND_BACKGROUND_H
 #define EIDOLON_COMMAND_BACKGROUND_H

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 /* Our own key, and by what the nodes are known: the owner's, or those of who may only look. */
 static enum outcome read_keys(struct background_hosts *hosts, const struct cluster *cluster,

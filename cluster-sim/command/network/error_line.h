@@ -1,4 +1,4 @@
-/* Parses `error NAME sentence`, the last line of a failed request (include/management.h). */
+/* Parses `error NAME sentence`, the last line of a failed request (include/agent/management.h). */
 #ifndef EIDOLON_COMMAND_ERROR_LINE_H
 #define EIDOLON_COMMAND_ERROR_LINE_H
 

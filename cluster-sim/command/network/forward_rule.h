@@ -16,8 +16,8 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/limits.h"
-#include "include/screen.h"
 #include "include/status.h"
+#include "include/world/screen.h"
 
 #define FORWARDS_FILE "forwards"
 

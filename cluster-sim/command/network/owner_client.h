@@ -1,4 +1,4 @@
-/* A blocking client of an agent or an installer (include/agent.h), on its own TCP connection.
+/* A blocking client of an agent or an installer (include/agent/agent.h), on its own TCP connection.
  * Bulk transfers use it, and commands that have no background process.
  *
  * Every wait has a timeout. These statuses end the connection, and later calls return them again:

@@ -15,7 +15,7 @@
 #include "cluster-sim/command/nodes/qemu.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/event_file.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "include/release.h"
 
 /* A whole file in memory; `data` is freed with free(). */

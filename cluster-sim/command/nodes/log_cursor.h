@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "cluster-sim/command/base/outcome.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 
 struct log_piece {
     uint64_t next; /* the offset after it; on bare metal it also skips lost text */

@@ -71,7 +71,7 @@ struct node_ops {
     enum outcome (*resize)(const struct cluster *cluster, unsigned node);
     /* OK: the node runs with the cluster's sizes. STALE: anything else. */
     enum status (*check_sizes)(const struct cluster *cluster, unsigned node);
-    /* What the node gets at its next start (include/agent_settings.h). */
+    /* What the node gets at its next start (include/agent/settings.h). */
     enum outcome (*read_settings)(const struct cluster *cluster, unsigned node,
                                   struct agent_settings *settings);
     /* Change that; the node may be running. The caller updates the cluster's directory, which is

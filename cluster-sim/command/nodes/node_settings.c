@@ -22,7 +22,7 @@
 #include "cluster-sim/command/state/node_module.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "replicate/agent/member.h"
 
 enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };

@@ -1,10 +1,10 @@
-/* The nodes' settings (include/agent_settings.h), and their copy in the cluster's directory, in
+/* The nodes' settings (include/agent/settings.h), and their copy in the cluster's directory, in
  * which all functions work. Those with an outcome report their failures. */
 #ifndef EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
 #define EIDOLON_COMMAND_NODES_NODE_SETTINGS_H
 
 #include "cluster-sim/command/nodes/status/status.h"
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 
 /* For struct node_ops: by the node's agent, and by the files in the directory. */
 MUST_CHECK enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,

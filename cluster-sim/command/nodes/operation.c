@@ -20,7 +20,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { RENEW_MS = 2000, POLL_MS = 250, RIVALS_MAX = 8, BASE64 = sodium_base64_VARIANT_ORIGINAL };
 

@@ -1,6 +1,6 @@
 /* The operation in progress: a command that changes a cluster in several steps.
  *
- * 1. One runs at a time. It holds DIR/upgrade.lock, and the record (include/agent_operation.h)
+ * 1. One runs at a time. It holds DIR/upgrade.lock, and the record (include/agent/operation.h)
  *    names its directory. Other directories see it by a lease on the agents, which a thread renews.
  * 2. The record changes by compare-and-swap on each agent that answers, in the order of the nodes.
  *    So of two commands that reach a common agent, at most one gets it. No majority is needed.
@@ -16,7 +16,7 @@
 #define EIDOLON_COMMAND_NODES_OPERATION_H
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/agent_operation.h"
+#include "include/agent/operation.h"
 
 /* Exclude other operations until this process ends. A second claim of a cluster does nothing.
  * FAILED: another one is running or abandoned. A repair waits for one in another directory. */

@@ -8,8 +8,8 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/restore_point_request.h"
+#include "include/agent/management.h"
 #include "include/check.h"
-#include "include/management.h"
 
 enum { RENEW_MS = 60000 };
 

@@ -1,4 +1,4 @@
-/* Requests about restore points (include/management.h), while any node may die. Works in the
+/* Requests about restore points (include/agent/management.h), while any node may die. Works in the
  * cluster's directory, and prints nothing. */
 #ifndef EIDOLON_COMMAND_NODES_RESTORE_POINT_REQUEST_H
 #define EIDOLON_COMMAND_NODES_RESTORE_POINT_REQUEST_H

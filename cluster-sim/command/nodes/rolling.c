@@ -16,8 +16,8 @@
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/agent.h"
-#include "include/roster.h"
+#include "include/agent/agent.h"
+#include "include/disk/roster.h"
 
 enum {
     STARTS_MAX =

@@ -16,7 +16,7 @@
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "replicate/world/restore_point_list.h"
 #include "replicate/world/world_record.h"
 

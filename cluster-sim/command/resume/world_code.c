@@ -11,7 +11,7 @@
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/upgrade/upgrade_world.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "include/release.h"
 
 #define WHAT "live update"

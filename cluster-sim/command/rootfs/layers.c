@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
 #include "include/check.h"
-#include "include/container_index.h"
+#include "include/world/container_index.h"
 
 #define WHITEOUT ".wh."       /* before a name: what lower layers have there is gone */
 #define OPAQUE ".wh..wh..opq" /* hides what lower layers have in its directory */

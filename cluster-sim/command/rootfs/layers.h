@@ -13,7 +13,7 @@ enum { LAYER_DIGEST_BYTES = 32 };
 struct layers;
 
 /* Create an empty tree; free *layers in any case. `is_padded`: each file's content is padded to
- * whole pages, so that what a layer adds is its layer file (include/container_index.h). */
+ * whole pages, so that what a layer adds is its layer file (include/world/container_index.h). */
 const char *layers_new(bool is_padded, struct layers **layers);
 void layers_free(struct layers *layers);
 

@@ -18,8 +18,8 @@
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/boot_config.h"
 #include "include/check.h"
+#include "include/disk/boot_config.h"
 
 const struct command_option create_size_option = {
     "--size", "SIZE",

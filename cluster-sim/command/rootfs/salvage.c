@@ -13,8 +13,8 @@
 #include "cluster-sim/command/disks/tree_archive.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/scratch.h"
-#include "include/management.h"
-#include "include/system_settings.h"
+#include "include/agent/management.h"
+#include "include/world/system_settings.h"
 
 enum {
     FILE_OVERHEAD_BYTES = 512, /* an inode and its entry */

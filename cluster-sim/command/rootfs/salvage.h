@@ -11,7 +11,7 @@ struct salvage {
     const char *what; /* the command, for messages */
     uint64_t point;
     /* Paths without the first slash. Both NULL: the root file system, for a world that has none,
-     * which then reports `cold_point` (include/system_settings.h). */
+     * which then reports `cold_point` (include/world/system_settings.h). */
     const char *from, *to;
     unsigned cold_point;
     /* Results: */

@@ -18,7 +18,7 @@
 #include "cluster-sim/command/rootfs/upload.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/world/services/places.h"
 
 static enum outcome rename_clone(const struct cluster *cluster)

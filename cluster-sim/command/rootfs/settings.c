@@ -17,7 +17,7 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
 #include "include/check.h"
-#include "include/system_settings.h"
+#include "include/world/system_settings.h"
 
 #define ZONES "/usr/share/zoneinfo/"
 

@@ -1,4 +1,4 @@
-/* Writes a world's first-boot settings (include/system_settings.h): tar members without an
+/* Writes a world's first-boot settings (include/world/system_settings.h): tar members without an
  * end-of-archive marker, sent before the root file system. Errors: scratch.h. */
 #ifndef EIDOLON_COMMAND_BRING_SETTINGS_H
 #define EIDOLON_COMMAND_BRING_SETTINGS_H
@@ -8,7 +8,7 @@
 
 struct json_t;
 
-/* `name`: one of include/system_settings.h. */
+/* `name`: one of include/world/system_settings.h. */
 void settings_add(FILE *settings, const char *name, const void *content, size_t bytes);
 
 /* Add the host name, derived from the name of the cluster's directory. */

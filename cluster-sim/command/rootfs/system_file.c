@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/base/tar_head.h"
 #include "cluster-sim/command/rootfs/limits.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 enum { RECORDS_BYTES = 16384 }; /* of a pax header that are read: two paths and attributes */
 

@@ -1,4 +1,4 @@
-/* A change of the cluster's settings (include/agent_settings.h), as several commands make it.
+/* A change of the cluster's settings (include/agent/settings.h), as several commands make it.
  *
  * It begins with the highest revision that DIR or an agent has, and so finishes an interrupted one.
  * The result gets a higher revision, and goes to the directory and then to all agents. A rolling

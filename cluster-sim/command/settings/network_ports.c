@@ -1,4 +1,4 @@
-/* `eidolon network ports`: shows or replaces the world's list of open ports (include/open_ports.h).
+/* `eidolon network ports`: shows or replaces the world's list of open ports (include/world/open_ports.h).
  * Only the world stores it, so all administrators see the same one. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/world_settings.h"
 #include "cluster-sim/command/rootfs/settings.h"
-#include "include/open_ports.h"
+#include "include/world/open_ports.h"
 
 #define WHAT "network ports"
 

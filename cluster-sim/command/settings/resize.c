@@ -24,7 +24,7 @@
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/status/status_cores.h"
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 
 static const struct command_option size_option = {
     "--size", "SIZE", .help = "the world's new size, as in 200G; at most 700G",

@@ -1,4 +1,4 @@
-/* `eidolon vlan`: shows or changes the world's VLAN (include/vlan.h).
+/* `eidolon vlan`: shows or changes the world's VLAN (include/world/vlan.h).
  *
  * The world gets the new setting when it moves to a restarted node. */
 #include <stdio.h>

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 static const char *const names[] = {
     [ACCEL_TCG] = "tcg",

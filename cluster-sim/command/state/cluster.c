@@ -17,7 +17,7 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/swap.h"
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 #define CLUSTER_HEADING "eidolon-cluster"
 enum { CLUSTER_VERSION = 1 };

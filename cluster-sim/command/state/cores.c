@@ -3,7 +3,7 @@
 #include <sched.h>
 #include <stdio.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 enum outcome cores_parse(const struct arguments *arguments, const struct command_option *option,
                          unsigned *cores)

@@ -17,8 +17,8 @@
 #include "crypto/identity.h"
 #include "crypto/random.h"
 #include "crypto/seal.h"
-#include "include/boot_config.h"
-#include "include/disk_format.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
 #include "replicate/agent/arguments.h"
 #include "replicate/agent/member.h"
 

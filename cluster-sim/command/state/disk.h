@@ -7,11 +7,11 @@
 
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/time_server.h"
-#include "include/boot_config.h"
-#include "include/boot_network.h"
-#include "include/boot_ssh.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_network.h"
+#include "include/disk/boot_ssh.h"
 #include "include/machine.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 /* The secrets and identities of a cluster while it is made. Wipe with explicit_bzero. */
 struct cluster_secrets {
@@ -37,7 +37,7 @@ MUST_CHECK int secrets_draw_bytes(void *buffer, size_t bytes);
 /* Make the library of cryptography ready. Returns 0 or an errno value. */
 MUST_CHECK int secrets_prepare(void);
 
-/* Let the world learn that it lives a second time (include/boot_network.h). Without a network of its user's all else is as it was.
+/* Let the world learn that it lives a second time (include/disk/boot_network.h). Without a network of its user's all else is as it was.
  * Returns 0 or an errno value. */
 MUST_CHECK int secrets_draw_history(struct boot_network *network);
 

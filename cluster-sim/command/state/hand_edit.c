@@ -14,7 +14,7 @@
 #include "cluster-sim/command/state/operation_file.h"
 #include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 enum key {
     NODES,

@@ -12,7 +12,7 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "include/boot_network.h"
+#include "include/disk/boot_network.h"
 #include "include/node_set.h"
 
 /* Whether a clone reaches anything outside. Any other cluster does. */

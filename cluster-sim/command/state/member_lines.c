@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 static const char *const leads[] = {
     [ROSTER_LEAD_ANY] = "any", [ROSTER_LEAD_PREFER] = "prefer", [ROSTER_LEAD_AVOID] = "avoid"};

@@ -8,7 +8,7 @@
 #define EIDOLON_COMMAND_STATE_MEMBER_LINES_H
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 enum { MEMBER_LINES_BYTES_MAX = 32 + COMMAND_NODES_MAX * (80 + COMMAND_HOST_NAME_BYTES_MAX) };
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 enum { NODE_LINES_BYTES_MAX = COMMAND_HOST_NAME_BYTES_MAX + 128 };
 

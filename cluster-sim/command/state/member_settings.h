@@ -1,4 +1,4 @@
-/* The `settings` text of a roster (include/roster.h): what the command knows of each member.
+/* The `settings` text of a roster (include/disk/roster.h): what the command knows of each member.
  *
  *   node N host [USER@]HOST | node N agent_port P | node N memory_mib M | node N machine KIND
  *   node N cores LIMIT
@@ -9,7 +9,7 @@
 
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/machine_kind.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 struct member_settings {
     struct member_setting {

@@ -1,5 +1,5 @@
 /* The boot module of a bare-metal node: its boot.conf, followed by the address of its built-in
- * agent (include/boot_owner.h), and its roster. Used by `image` and `deploy`. */
+ * agent (include/disk/boot_owner.h), and its roster. Used by `image` and `deploy`. */
 #ifndef EIDOLON_COMMAND_STATE_METAL_MODULE_H
 #define EIDOLON_COMMAND_STATE_METAL_MODULE_H
 

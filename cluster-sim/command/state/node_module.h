@@ -3,8 +3,8 @@
 #ifndef EIDOLON_COMMAND_STATE_NODE_MODULE_H
 #define EIDOLON_COMMAND_STATE_NODE_MODULE_H
 
-#include "include/boot_owner.h"
-#include "include/roster.h"
+#include "include/disk/boot_owner.h"
+#include "include/disk/roster.h"
 
 /* Missing and damaged parts are zeros, and so is `parts.owner`. It holds keys: wipe it.
  * Part of the format of invitations. */

@@ -1,11 +1,11 @@
-/* DIR/operation: this directory's copy of the record of operations (include/agent_operation.h), or
+/* DIR/operation: this directory's copy of the record of operations (include/agent/operation.h), or
  * an agent's. It is the only copy for local nodes, and for agents before release 0.16. Works in the
  * cluster's directory. */
 #ifndef EIDOLON_COMMAND_STATE_OPERATION_FILE_H
 #define EIDOLON_COMMAND_STATE_OPERATION_FILE_H
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/agent_operation.h"
+#include "include/agent/operation.h"
 
 /* Returns 0 or an errno value (EINVAL: it is damaged); *record is then zeros. */
 MUST_CHECK int operation_file_read(struct agent_operation *record);

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 static bool is_shared(const char *directory, const char *name)
 {

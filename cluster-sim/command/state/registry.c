@@ -15,7 +15,7 @@
 #include "cluster-sim/command/base/user_cache.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/swap.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 #define LINKS ".clusters"
 enum { NAME_BYTES = 17 };

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/amount.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 static unsigned larger(unsigned one, unsigned two)
 {

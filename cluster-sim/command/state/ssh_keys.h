@@ -2,7 +2,7 @@
  *
  *   DIR/ssh/owner        the owner's private key in OpenSSH's format; owner.pub: the public one
  *   DIR/ssh/known_hosts  the world's public key, under the name that ssh_keys_host_name gives
- *   DIR/nodeN/boot.conf  the keys that the nodes pass to the world (include/boot_ssh.h)
+ *   DIR/nodeN/boot.conf  the keys that the nodes pass to the world (include/disk/boot_ssh.h)
  *
  * Works in the cluster's directory. All files have mode 0600. */
 #ifndef EIDOLON_COMMAND_SSH_KEYS_H
@@ -10,7 +10,7 @@
 
 #include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
-#include "include/boot_ssh.h"
+#include "include/disk/boot_ssh.h"
 
 #define SSH_OWNER_FILE "ssh/owner"
 #define SSH_KNOWN_HOSTS_FILE "ssh/known_hosts"

@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 enum { PORT_USUAL = 123 };
 

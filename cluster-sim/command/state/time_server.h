@@ -8,7 +8,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 
 struct boot_config;
 

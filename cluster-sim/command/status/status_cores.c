@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 static unsigned setting_of(const struct node_status *node)
 {

@@ -1,5 +1,5 @@
 /* What `eidolon status` says of a world that hangs, is out of a resource, was damaged, or does not
- * isolate its programs. The node that runs the world reports that (include/management.h). */
+ * isolate its programs. The node that runs the world reports that (include/agent/management.h). */
 #ifndef EIDOLON_COMMAND_STATUS_HEALTH_H
 #define EIDOLON_COMMAND_STATUS_HEALTH_H
 

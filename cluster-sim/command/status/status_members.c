@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 uint64_t status_generation(const struct cluster *cluster, const struct cluster_status *status)
 {

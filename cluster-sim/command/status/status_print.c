@@ -20,7 +20,7 @@
 #include "cluster-sim/command/status/status_services.h"
 #include "cluster-sim/command/status/status_storage.h"
 #include "cluster-sim/command/status/status_vlan.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "include/release.h"
 
 /* --- Table --- */

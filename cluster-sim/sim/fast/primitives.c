@@ -7,7 +7,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { KEY_BYTES = 32, TAG_BYTES = 16 };
 

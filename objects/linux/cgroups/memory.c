@@ -1,6 +1,6 @@
 #include "objects/linux/cgroups/memory.h"
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/state.h"
 #include "objects/linux/cgroups/cgroup.h"
 #include "objects/linux/cgroups/interface.h"

@@ -1,5 +1,5 @@
 /* The way from a Linux program to the Linux layer and back (registers.h). */
-#include "include/abi_isolation.h"
+#include "include/abi/isolation.h"
 
 #define XSAVE_PARTS 0xe7 /* x87, SSE, AVX, AVX-512 */
 #define ABI_WORLD_BASE_VALUE 0x10000000

@@ -1,4 +1,4 @@
-/* Process isolation: programs cannot reach the Linux layer's memory (include/abi_isolation.h).
+/* Process isolation: programs cannot reach the Linux layer's memory (include/abi/isolation.h).
  *
  * It is on unless the owner has switched it off. The kernel provides it, so world_run has none. */
 #ifndef OBJECTS_LINUX_ENTRY_ISOLATION_H

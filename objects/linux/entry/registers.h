@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/abi.h"
-#include "include/abi_defects.h"
+#include "include/abi/abi.h"
+#include "include/abi/defects.h"
 
 #define FLAG_TRAP 0x100ull
 #define FLAG_DIRECTION 0x400ull
@@ -31,7 +31,7 @@ static_assert(offsetof(struct registers, rax) == offsetof(struct abi_program, ra
                   offsetof(struct registers, rsp) == offsetof(struct abi_program, rsp),
               "the kernel can load them");
 
-/* The kernel stores rcx and r11 at a tick, and the details of a fault (include/abi.h). A fault
+/* The kernel stores rcx and r11 at a tick, and the details of a fault (include/abi/abi.h). A fault
  * handler calls fault_take first: until then, a second fault stops the world. */
 extern uint64_t entry_tick_words[2];
 extern struct abi_fault entry_fault_words;

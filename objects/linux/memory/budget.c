@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/limits.h"

@@ -1,7 +1,7 @@
 #include "objects/linux/memory/frame_locks.h"
 
-#include "include/abi_locks.h"
-#include "include/abi_paging.h"
+#include "include/abi/locks.h"
+#include "include/abi/paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/kernel_calls.h"

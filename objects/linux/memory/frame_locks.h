@@ -1,4 +1,4 @@
-/* The lock table (include/abi_locks.h): the frames that all nodes keep in RAM.
+/* The lock table (include/abi/locks.h): the frames that all nodes keep in RAM.
  *
  * A frame is locked while it has a count of locks, or the mark of SHM_LOCK. The table takes a frame
  * for each 4 MiB that have any, and frees it with the last one. No limit is checked here (mlock.h).

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/memory/budget.h"
 #include "objects/linux/memory/compaction.h"

@@ -31,7 +31,7 @@ bool frames_grow(uint64_t end);
  * May move other pages (compaction.h). */
 uint64_t frames_take(uint64_t count);
 /* As frames_take, for stacks and buffers of kernel calls. Most of those calls reject the far
- * window, the memory beyond ABI_NEAR_BYTES (include/abi_paging.h), so this avoids it. */
+ * window, the memory beyond ABI_NEAR_BYTES (include/abi/paging.h), so this avoids it. */
 uint64_t frames_take_near(uint64_t count);
 /* Allocates an unmovable frame. It comes from the top, so that it splits no run. */
 uint64_t frames_take_pinned(void);

@@ -4,7 +4,7 @@
 #include <linux/elf.h>
 #include <string.h>
 
-#include "include/abi_overlap.h"
+#include "include/abi/overlap.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/memory/kernel_calls.h"
 #include "objects/linux/memory/program_memory.h"

@@ -16,7 +16,7 @@ struct elf_image {
 
 /* Validates the file; the functions below rely on it. 0; -ENOEXEC: not an executable for this
  * machine; -ENOMEM: its fixed addresses collide with [ABI_WORLD_BASE, ABI_OWN_END), where the Linux
- * layer and its page frames are mapped (include/abi.h). */
+ * layer and its page frames are mapped (include/abi/abi.h). */
 int64_t image_check(const struct inode *inode);
 
 /* Reads PT_INTERP; an empty path: none. 0 or -ENOEXEC. */

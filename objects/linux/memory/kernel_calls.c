@@ -1,7 +1,7 @@
 #include "objects/linux/memory/kernel_calls.h"
 
-#include "include/abi_locks.h"
-#include "include/abi_overlap.h"
+#include "include/abi/locks.h"
+#include "include/abi/overlap.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 

@@ -1,4 +1,4 @@
-/* Wrappers of the kernel's memory calls (include/abi.h), which tests can replace. */
+/* Wrappers of the kernel's memory calls (include/abi/abi.h), which tests can replace. */
 #ifndef OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 #define OBJECTS_LINUX_MEMORY_KERNEL_CALLS_H
 
@@ -14,9 +14,9 @@ uint64_t kernel_discard(uint64_t at, uint64_t bytes);
 /* Loads one byte. Returns 0, or ABI_FAULT_MISS or ABI_FAULT_LOST in place of waiting for its page.
  * Defined in entry/entry.S. */
 uint64_t kernel_probe(uint64_t at);
-/* Call after a change of the lock table (include/abi_locks.h). It does not enter the kernel. */
+/* Call after a change of the lock table (include/abi/locks.h). It does not enter the kernel. */
 void kernel_note_locks(uint32_t root);
-/* Whether spaces may overlap the world's own memory now (include/abi_overlap.h). */
+/* Whether spaces may overlap the world's own memory now (include/abi/overlap.h). */
 bool kernel_allows_overlap(void);
 /* The end of the addresses that programs can have. */
 uint64_t kernel_programs_end(void);

@@ -1,7 +1,7 @@
 /* Adds, removes, changes and moves the mappings of an address space (space.h). */
 #include <asm-generic/errno.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/sysctl.h"
 #include "objects/linux/memory/kernel_calls.h"

@@ -3,7 +3,7 @@
 #include <asm-generic/errno.h>
 #include <linux/mman.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/core/threads.h"

@@ -4,7 +4,7 @@
 #include <linux/mman.h>
 #include <linux/stat.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/file.h"
 #include "objects/linux/files/tree.h"

@@ -3,7 +3,7 @@
 #include <asm-generic/errno.h>
 #include <string.h>
 
-#include "include/abi_overlap.h"
+#include "include/abi/overlap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 #include "objects/linux/process/lending.h"

@@ -93,7 +93,7 @@ bool space_is_beyond(const struct region *region, uint64_t address);
 bool spaces_overlap(void);
 /* Whether the range can be mapped with `rights`. With none, all of a program's addresses can. Data
  * at the addresses of the world's own memory makes the space and its children overlap it
- * (include/abi_overlap.h); on a node without that support, all their page faults then fail. */
+ * (include/abi/overlap.h); on a node without that support, all their page faults then fail. */
 bool space_may_map(const struct space *space, uint64_t at, uint64_t bytes, unsigned rights);
 /* Whether the range can hold data without making the space overlap. */
 bool space_is_for_programs(const struct space *space, uint64_t at, uint64_t bytes);

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_LINUX_MEMORY_SPACE_INTERNAL_H
 #define OBJECTS_LINUX_MEMORY_SPACE_INTERNAL_H
 
-#include "include/abi_overlap.h"
+#include "include/abi/overlap.h"
 #include "objects/linux/memory/space.h"
 #include "objects/linux/memory/tables.h"
 

@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/frames.h"
 #include "objects/linux/memory/limits.h"

@@ -2,8 +2,8 @@
 
 #include <stddef.h>
 
-#include "include/abi_overlap.h"
-#include "include/abi_paging.h"
+#include "include/abi/overlap.h"
+#include "include/abi/paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/frame_locks.h"

@@ -26,7 +26,7 @@ struct tables {
     uint64_t held, count; /* numbers of held pages and of tables */
 };
 
-/* Entry bits (include/abi.h). The kernel ignores HELD and LOCKED. */
+/* Entry bits (include/abi/abi.h). The kernel ignores HELD and LOCKED. */
 #define ENTRY_PRESENT (1ull << 0)
 #define ENTRY_WRITABLE (1ull << 1)
 #define ENTRY_HELD (1ull << 9)
@@ -43,7 +43,7 @@ static inline void tables_store(uint64_t *entry, uint64_t value)
 bool tables_begin(struct tables *tables);
 /* Frees all tables. No page may still be held. */
 void tables_end(struct tables *tables);
-/* Allows mappings at the addresses of the world's own memory (include/abi_overlap.h). */
+/* Allows mappings at the addresses of the world's own memory (include/abi/overlap.h). */
 void tables_mark_overlap(struct tables *tables);
 bool tables_overlap(const struct tables *tables);
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/memory/frames.h"

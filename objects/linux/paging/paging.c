@@ -1,6 +1,6 @@
 #include "objects/linux/paging/paging.h"
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/frames.h"

@@ -1,4 +1,4 @@
-/* The node's RAM is a cache of the world (include/abi_paging.h). This module knows that cache, and
+/* The node's RAM is a cache of the world (include/abi/paging.h). This module knows that cache, and
  * parks a task that has missed a page.
  *
  * Touching a page that is not resident is always correct: the whole world waits for the read. So

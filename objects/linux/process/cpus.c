@@ -2,7 +2,7 @@
 
 #include <asm-generic/errno.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/memory/program_memory.h"

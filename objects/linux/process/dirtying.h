@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 
 #define DIRTYING_HEAVY_PAGES 1024u /* a full epoch; most programs start with less */
 #define DIRTYING_BATCH_COST 240u   /* takes about twice as long to commit as a small reply */

@@ -1,9 +1,9 @@
 /* Handles CPU faults of programs (demand paging, or a signal) and of the Linux layer. */
 #include <stdio.h>
 
-#include "include/abi_defects.h"
-#include "include/abi_overlap.h"
-#include "include/abi_paging.h"
+#include "include/abi/defects.h"
+#include "include/abi/overlap.h"
+#include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"

@@ -1,4 +1,4 @@
-/* Threads that compute are lent to the node's other cores (include/abi_cores.h). This is the
+/* Threads that compute are lent to the node's other cores (include/abi/cores.h). This is the
  * mechanism; balance.h decides which threads, and for how long.
  *
  * 1. A task lends itself, at the end of an entry. Its thread is then parked.
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi_cores.h"
+#include "include/abi/cores.h"
 
 struct task;
 

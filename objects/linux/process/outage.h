@@ -1,6 +1,6 @@
 /* EIDOLON_MAX_OUTAGE (docs/control.md): kills processes after an outage beyond their limit.
  *
- * The kernel knows only the shortest limit (include/abi_outages.h). That is raised only after an
+ * The kernel knows only the shortest limit (include/abi/outages.h). That is raised only after an
  * outage, and not at an exit, because the output of a process outlives it. */
 #ifndef OBJECTS_LINUX_PROCESS_OUTAGE_H
 #define OBJECTS_LINUX_PROCESS_OUTAGE_H

@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 
 struct task;
 

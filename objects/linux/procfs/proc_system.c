@@ -2,7 +2,7 @@
 #include <linux/stat.h>
 #include <string.h>
 
-#include "include/cpu_features.h"
+#include "include/disk/cpu_features.h"
 #include "objects/core/abi_calls.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/ipc/calls.h"

@@ -4,8 +4,8 @@
 #include <linux/stat.h>
 #include <stdio.h>
 
-#include "include/abi_cores.h"
-#include "include/cpu_features.h"
+#include "include/abi/cores.h"
+#include "include/disk/cpu_features.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
 #include "objects/linux/process/cpus.h"

@@ -3,7 +3,7 @@
 #include <asm-generic/errno.h>
 #include <stdlib.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/namespace.h"
 #include "objects/linux/namespaces/pid_namespace.h"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/calls.h"

@@ -6,7 +6,7 @@
 #include <lwip/netif.h>
 #include <lwip/priv/nd6_priv.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/ipv6.h"
 #include "objects/network/ipv6/link.h"

@@ -3,7 +3,7 @@
 #include <lwip/ip.h>
 #include <lwip/netif.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/gates.h"

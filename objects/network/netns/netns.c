@@ -2,7 +2,7 @@
 
 #include <lwip/priv/tcp_priv.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/core/console.h"
 #include "objects/core/state.h"
 #include "objects/network/endpoint_lwip.h"

@@ -3,7 +3,7 @@
 #include <lwip/mem.h>
 #include <lwip/memp.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/core/gates.h"
 #include "objects/core/state.h"
 #include "objects/network/datagram/private.h"

@@ -1,6 +1,6 @@
 /* Streams in network namespaces (../netns/netns.h). A connection with the outside, or through a
  * published port, is translated: its pcb is the world's, and the stream shows other addresses. */
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/network/netns/bridge.h"
 #include "objects/network/stream/private.h"
 #include "objects/network/tcp_index.h"

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/limits.h"
 
 #define CPUID_HYPERVISOR 0x40000000

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/unit.h"

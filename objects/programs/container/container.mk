@@ -5,7 +5,7 @@ container_shared := $(addprefix objects/programs/systemctl/,pool.c accounts.c lo
 container_shared += $(wildcard objects/programs/file_stream/*.[ch])
 
 $(build)/eidolon: | $(build)/container
-$(build)/container: $(container_sources) $(container_shared) $(wildcard include/container_*.h \
+$(build)/container: $(container_sources) $(container_shared) $(wildcard include/world/container_*.h \
 		objects/programs/systemctl/*.h objects/world/services/*.h objects/world/boot/limits.h)
 	$(call say,CC,'objects/programs/container')
 	@mkdir -p $(@D)

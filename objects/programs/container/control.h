@@ -1,5 +1,5 @@
 /* Starts and stops existing containers. `words` are those after the verb: services, and options
- * as KEY=VALUE (include/container_store.h). The verbs return their exit code. */
+ * as KEY=VALUE (include/world/container_store.h). The verbs return their exit code. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_CONTROL_H
 #define OBJECTS_PROGRAMS_CONTAINER_CONTROL_H
 

@@ -1,4 +1,4 @@
-/* The verbs that copy files and volumes (include/container_store.h). Errors are fatal. */
+/* The verbs that copy files and volumes (include/world/container_store.h). Errors are fatal. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_DATA_H
 #define OBJECTS_PROGRAMS_CONTAINER_DATA_H
 

@@ -1,4 +1,4 @@
-/* Applies the workstation's edits to writable bind mounts (include/container_edits.h).
+/* Applies the workstation's edits to writable bind mounts (include/world/container_edits.h).
  *
  * Content, mode and owner each change only if they still are as `up` last saw them on the
  * workstation. So what a service wrote stays, and edits that were cut short can be repeated. */

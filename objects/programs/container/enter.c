@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/cgroup.h"
 #include "objects/programs/container/launch.h"

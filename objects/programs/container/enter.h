@@ -10,7 +10,7 @@ int enter_run(const struct spec *spec, const char *user, char *const *words);
 
 /* Runs the health check once. Returns NULL, or how it failed, with its output. */
 const char *enter_check(const struct spec *spec);
-/* The verb `enter` (include/container_store.h). Returns as enter_run. */
+/* The verb `enter` (include/world/container_store.h). Returns as enter_run. */
 int enter_with_options(const char *name, char *const *entries);
 
 #endif

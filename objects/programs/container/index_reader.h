@@ -1,4 +1,4 @@
-/* Decodes and validates an image's index (include/container_index.h) in memory. No name that it
+/* Decodes and validates an image's index (include/world/container_index.h) in memory. No name that it
  * returns leads out of its directory. Called by rootfs.c. */
 #ifndef EIDOLON_PROGRAMS_CONTAINER_INDEX_READER_H
 #define EIDOLON_PROGRAMS_CONTAINER_INDEX_READER_H
@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
-#include "include/container_index.h"
+#include "include/world/container_index.h"
 
 struct index_cursor {
     const char *at, *end;

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "include/container_network.h"
-#include "include/container_store.h"
+#include "include/world/container_network.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"

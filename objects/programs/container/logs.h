@@ -4,7 +4,7 @@
 
 #include "objects/programs/container/spec.h"
 
-/* include/container_store.h has the keys of `options`. Returns the exit code. */
+/* include/world/container_store.h has the keys of `options`. Returns the exit code. */
 int logs_print(const struct spec *options);
 
 #endif

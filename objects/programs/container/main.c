@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/application.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/control.h"

@@ -6,7 +6,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/files.h"

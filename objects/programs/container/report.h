@@ -1,4 +1,4 @@
-/* Reports for the `eidolon` command, on standard output (include/container_store.h). */
+/* Reports for the `eidolon` command, on standard output (include/world/container_store.h). */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_REPORT_H
 #define OBJECTS_PROGRAMS_CONTAINER_REPORT_H
 

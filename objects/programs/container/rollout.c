@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/limits.h"

@@ -1,5 +1,5 @@
 /* Creates a container's root file system, or a new volume's contents, from an image's index and
- * layer files (include/container_index.h). Files share their pages with the layer files. */
+ * layer files (include/world/container_index.h). Files share their pages with the layer files. */
 #ifndef EIDOLON_PROGRAMS_CONTAINER_ROOTFS_H
 #define EIDOLON_PROGRAMS_CONTAINER_ROOTFS_H
 

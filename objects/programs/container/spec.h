@@ -1,4 +1,4 @@
-/* The specs of services (include/container_store.h). The working directory is the store. */
+/* The specs of services (include/world/container_store.h). The working directory is the store. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_SPEC_H
 #define OBJECTS_PROGRAMS_CONTAINER_SPEC_H
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/container/files.h"
 
 struct state state_read(const struct spec *spec)

@@ -1,4 +1,4 @@
-/* The files of containers and volumes (include/container_store.h). */
+/* The files of containers and volumes (include/world/container_store.h). */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_STORE_H
 #define OBJECTS_PROGRAMS_CONTAINER_STORE_H
 

@@ -17,7 +17,7 @@
 
 #include "crypto/identity.h"
 #include "crypto/limits.h"
-#include "include/object_links.h"
+#include "include/world/object_links.h"
 
 enum { LINK_VERSION = 1, SECRET_BYTES = 16, DIGEST_BYTES = 32 };
 

@@ -11,7 +11,7 @@ void grants_load(void);
 /* Returns NULL, or the reply that refuses these parameters of `grant`. Changes nothing. */
 json_t *grants_check(const json_t *params);
 
-/* The methods of include/object_links.h. The first two return a reply, the last an array. */
+/* The methods of include/world/object_links.h. The first two return a reply, the last an array. */
 json_t *grants_add(const json_t *params);
 json_t *grants_revoke(const json_t *params);
 json_t *grants_list(void);

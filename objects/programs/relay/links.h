@@ -13,7 +13,7 @@ void links_restart(void);
  * cluster, so the server must not call it. */
 json_t *links_check(const json_t *params);
 
-/* The methods of include/object_links.h. The first two return a reply, the last an array. */
+/* The methods of include/world/object_links.h. The first two return a reply, the last an array. */
 json_t *links_add(const json_t *params);
 json_t *links_remove(const json_t *params);
 json_t *links_list(void);

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "include/object_links.h"
+#include "include/world/object_links.h"
 #include "objects/programs/relay/limits.h"
 #include "objects/programs/relay/sockets.h"
 #include "objects/programs/systemctl/manager.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "include/check.h"
-#include "include/world_identity.h"
+#include "include/world/world_identity.h"
 #include "objects/programs/relay/keys.h"
 #include "objects/programs/relay/message.h"
 

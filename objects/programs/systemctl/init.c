@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/jobs.h"
 #include "objects/programs/systemctl/launch.h"

@@ -1,4 +1,4 @@
-/* Configures an uploaded root file system (include/system_settings.h) and boots it (boot.h). One
+/* Configures an uploaded root file system (include/world/system_settings.h) and boots it (boot.h). One
  * without settings is left unchanged and is not booted. */
 #ifndef OBJECTS_WORLD_BOOT_ARRIVAL_H
 #define OBJECTS_WORLD_BOOT_ARRIVAL_H

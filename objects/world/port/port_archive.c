@@ -23,7 +23,7 @@
 #include <string.h>
 
 #include "include/release.h"
-#include "include/system_settings.h"
+#include "include/world/system_settings.h"
 #include "objects/core/console.h"
 #include "objects/core/gates.h"
 #include "objects/linux/files/file.h"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/screen.h"
+#include "include/world/screen.h"
 #include "objects/core/gates.h"
 #include "objects/session/port.h"
 #include "objects/web/access.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi_crashes.h"
-#include "include/object_upgrade.h"
+#include "include/abi/crashes.h"
+#include "include/world/object_upgrade.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/history.h"
 #include "objects/core/state.h"

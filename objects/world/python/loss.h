@@ -2,7 +2,7 @@
  *
  * Promises:
  * - Whatever ends it, its tasks and its memory stay until the cluster has a crash point
- *   (include/abi_crashes.h), has refused one, or has been asked for PYTHON_CRASH_POINT_WAIT_MS.
+ *   (include/abi/crashes.h), has refused one, or has been asked for PYTHON_CRASH_POINT_WAIT_MS.
  * - The end is an event, and a notice until the objects are restored or the owner acknowledges it.
  * - If it had objects below `root`, PYTHON_LOST_OBJECTS exists for as long as that notice.
  * - The first crash point since then is not replaced.
@@ -41,7 +41,7 @@ void loss_report(const struct process *process, char *sentence, size_t bytes);
 /* PYTHON_CRASHED, for the current task. */
 int64_t loss_report_crash(uint64_t signal, uint64_t buffer, uint64_t bytes);
 
-/* The requests of include/object_upgrade.h. Each returns its refusal, or NULL. */
+/* The requests of include/world/object_upgrade.h. Each returns its refusal, or NULL. */
 const char *loss_begin_upgrade(void);
 const char *loss_query_upgrade(void);
 void loss_finish_upgrade(void);

@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/abi_crashes.h"
-#include "include/object_servers.h"
+#include "include/abi/crashes.h"
+#include "include/world/object_servers.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/history.h"
 #include "objects/core/state.h"

@@ -1,4 +1,4 @@
-/* The end of a process that serves objects and has not saved them (include/object_servers.h).
+/* The end of a process that serves objects and has not saved them (include/world/object_servers.h).
  *
  * Promises:
  * - It is a crash point, an event, and a notice until the owner acknowledges it. The process stays

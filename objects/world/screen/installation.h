@@ -2,7 +2,7 @@
 #ifndef OBJECTS_WORLD_SCREEN_INSTALLATION_H
 #define OBJECTS_WORLD_SCREEN_INSTALLATION_H
 
-#include "include/screen.h"
+#include "include/world/screen.h"
 
 #define SCREEN_UNIT "eidolon-screen@%s.service"
 #define SCREEN_SOCKET "/run/eidolon-screen/%s/vnc"

@@ -2,7 +2,7 @@
  * root's may also name USER.screen. All other hosts are left to channel_tcpip. */
 #include <string.h>
 
-#include "include/screen.h"
+#include "include/world/screen.h"
 #include "objects/core/gates.h"
 #include "objects/session/words.h"
 #include "objects/ssh/port_ssh.h"

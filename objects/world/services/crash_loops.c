@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "include/condition.h"
-#include "include/container_store.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
+#include "include/world/container_store.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/state.h"
 #include "objects/linux/files/tree.h"

@@ -1,4 +1,4 @@
-/* Keeps the list of open ports (include/open_ports.h) in the root file system, so that it survives
+/* Keeps the list of open ports (include/world/open_ports.h) in the root file system, so that it survives
  * a cold reboot. Never blocks. */
 #ifndef OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H
 #define OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/object_command.h"
+#include "include/world/object_command.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/tree.h"
 #include "objects/world/services/limits.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/tar_extensions.h"
+#include "include/world/tar_extensions.h"
 #include "objects/linux/files/xattr.h"
 #include "objects/world/tar/limits.h"
 

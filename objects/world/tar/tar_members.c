@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/tar_extensions.h"
+#include "include/world/tar_extensions.h"
 #include "objects/core/console.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/file.h"

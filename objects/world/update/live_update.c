@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/elf.h"
+#include "include/abi/elf.h"
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"

@@ -2,7 +2,7 @@
  *
  * 1. The old code reads the new code from the leader's kernel and prepares its image in memory.
  * 2. All threads leave the old code: blocked system calls are unwound, running programs pause.
- * 3. The kernel swaps the images in one epoch (include/abi.h); the new code enters at gate 0.
+ * 3. The kernel swaps the images in one epoch (include/abi/abi.h); the new code enters at gate 0.
  * 4. The new code checks the state. If it refuses, the images are swapped back.
  * 5. The unwound system calls are restarted.
  *

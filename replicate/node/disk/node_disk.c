@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "include/event.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/node/node_internal.h"
 
 static uint64_t fresh_incarnation(const struct node *node)

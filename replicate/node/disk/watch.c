@@ -1,6 +1,6 @@
 #include "replicate/node/disk/watch.h"
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/sorted.h"
 
 #define MS_NS 1000000ull

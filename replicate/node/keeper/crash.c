@@ -1,6 +1,6 @@
 #include "replicate/node/keeper/crash.h"
 
-#include "include/abi_crashes.h"
+#include "include/abi/crashes.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/crash_points.h"

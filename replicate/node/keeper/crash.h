@@ -1,4 +1,4 @@
-/* The leader's side of include/abi_crashes.h. Part of struct keeper; called from the event loop.
+/* The leader's side of include/abi/crashes.h. Part of struct keeper; called from the event loop.
  *
  * The list of restore points says how far a request has come, so a new leader continues it. */
 #ifndef EIDOLON_REPLICATE_KEEPER_CRASH_H

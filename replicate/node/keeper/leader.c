@@ -14,8 +14,8 @@
  * If a rewind fails or the leader dies before its entry, the world continues unchanged. */
 #include <string.h>
 
+#include "include/disk/hash64.h"
 #include "include/event.h"
-#include "include/hash64.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/crash_points.h"
 

@@ -1,8 +1,8 @@
-/* The commands `moments` and `rewind` of the management port (include/management.h). */
+/* The commands `moments` and `rewind` of the management port (include/agent/management.h). */
 #include <stdio.h>
 #include <string.h>
 
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/store/store_inspect.h"

@@ -3,7 +3,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/node/roster/private.h"
 
 /* A proposal waits so long for its turn, unless it is repeated. */

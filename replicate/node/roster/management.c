@@ -1,9 +1,9 @@
-/* The roster's commands and status lines on the management port (include/management.h). */
+/* The roster's commands and status lines on the management port (include/agent/management.h). */
 #include <sodium.h>
 #include <stdio.h>
 
-#include "include/hash64.h"
-#include "include/management.h"
+#include "include/agent/management.h"
+#include "include/disk/hash64.h"
 #include "replicate/decimal.h"
 #include "replicate/node/roster/private.h"
 

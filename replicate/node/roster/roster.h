@@ -1,4 +1,4 @@
-/* The roster of a running node (include/roster.h).
+/* The roster of a running node (include/disk/roster.h).
  *
  * 1. Only committed rosters are adopted: from the boot module, the disk, the log, a link or a
  *    broadcast. The newest counts.
@@ -13,7 +13,7 @@
 
 #include "consensus/group_entry.h"
 #include "consensus/peers.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 struct node;
 struct node_answer;
@@ -54,7 +54,7 @@ void node_roster_submit_tick(struct node *node);
 MUST_CHECK enum status node_roster_apply(struct node *node, const struct group_entry *entry,
                                          const uint8_t *body);
 
-/* --- management.c (include/management.h) --- */
+/* --- management.c (include/agent/management.h) --- */
 
 /* `arguments`: what follows `roster `. */
 void node_roster_command(struct node *node, const struct node_answer *answer,

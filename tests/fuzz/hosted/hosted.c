@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
 #include "objects/core/entropy.h"

@@ -6,7 +6,7 @@
 #ifndef TESTS_FUZZ_HOSTED_SEAMS_H
 #define TESTS_FUZZ_HOSTED_SEAMS_H
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "objects/core/limits.h"
 #include "tests/fuzz/hosted/places.h"
 

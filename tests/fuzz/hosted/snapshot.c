@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/check.h"
 #include "tests/fuzz/hosted/places.h"
 

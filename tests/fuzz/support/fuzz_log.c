@@ -4,7 +4,7 @@
 
 #include "consensus/log_internal.h"
 #include "consensus/message.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { BATCHES_MAX = 15, RECORDS_MAX = 7, BLOCKS_USED = 24, DAMAGE = 0x80 };
 

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { PLACES = 1024, ARGUMENTS_MAX = 64 + 256, RESULT_MAX = 64 };
 

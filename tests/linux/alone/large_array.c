@@ -1,4 +1,4 @@
-/* A program whose static array covers the addresses of the Linux layer (include/abi_overlap.h).
+/* A program whose static array covers the addresses of the Linux layer (include/abi/overlap.h).
  * With an argument it repeats its checks, until the file of that name exists. */
 #include <errno.h>
 #include <signal.h>

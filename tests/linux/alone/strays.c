@@ -12,7 +12,7 @@
 #include <ucontext.h>
 #include <unistd.h>
 
-#define WORLD 0x10000000ull /* include/abi.h, and objects/world/world.ld */
+#define WORLD 0x10000000ull /* include/abi/abi.h, and objects/world/world.ld */
 #define CODE 0x10300000ull
 #define STATE 0x10400000ull
 #define FLUSH_PAGE 0xfffe00000ull

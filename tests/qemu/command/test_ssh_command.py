@@ -10,7 +10,7 @@ import lab
 from lab import FAILED, NO_QUORUM, NOT_FOUND, OK, USAGE
 from sets import release
 
-CONFIGURATION_BYTES = 368  # include/boot_config.h; what is for ssh stands behind it
+CONFIGURATION_BYTES = 368  # include/disk/boot_config.h; what is for ssh stands behind it
 # In place of ssh: prints what it is called with, and ends as a command may.
 FAKE_SSH = "#!/bin/sh\nfor word; do echo \"$word\"; done\npwd\nexit 7\n"
 

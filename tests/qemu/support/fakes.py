@@ -12,7 +12,7 @@ ENVIRONMENT = {"EIDOLON_QEMU": FAKE_QEMU, "EIDOLON_KERNEL": FAKE_QEMU}
 
 def status_text(node, nodes=3, leader=1, majority=1, voter=1, role=None, world="standby", reason="", disk="ok", host=None, links=None,
                 move="move state idle target 0 stopped_us 0 reason ", last_words=None, release=None, notices=()):
-    """What a node answers to `status`, in the format of include/management.h."""
+    """What a node answers to `status`, in the format of include/agent/management.h."""
     host = (leader == node) if host is None else host
     role = role or ("leader" if leader == node else "follower")
     if host and world == "standby":

@@ -1,4 +1,4 @@
-"""Blocks of a local node's disk (include/disk_format.h)."""
+"""Blocks of a local node's disk (include/disk/format.h)."""
 
 import os
 import struct

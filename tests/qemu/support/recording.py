@@ -18,7 +18,7 @@ from lab import QEMU, wait_until
 from scenario import WatchedCluster
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
-BLOCK_BYTES = 4096          # include/disk_format.h has what follows
+BLOCK_BYTES = 4096          # include/disk/format.h has what follows
 SUPERBLOCKS, VOTES_END = 2 * BLOCK_BYTES, 4 * BLOCK_BYTES
 LOG_OFFSET, LOG_BYTES_MIN = 1 << 20, 16 << 20
 

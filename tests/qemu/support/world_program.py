@@ -3,7 +3,7 @@ chooses one that a kernel does not have, or a world of tests."""
 
 import struct
 
-MAGIC = 0x544F4F424E444945  # include/boot_config.h
+MAGIC = 0x544F4F424E444945  # include/disk/boot_config.h
 PROGRAM_AT, CHECKSUM_AT = 355, 360
 WORD = (1 << 64) - 1
 
@@ -14,7 +14,7 @@ def fold(a, b):
 
 
 def hash64(seed, data):
-    """include/hash64.h"""
+    """include/disk/hash64.h"""
     k0, k1 = 0x9E3779B97F4A7C15, 0xC2B2AE3D27D4EB4F
     k2, k3 = 0xD6E8FEB86659FD93, 0xA0761D6478BD642F
     a, b = seed ^ k0, fold(seed ^ k1, k2)

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/disk.h"
 #include "crypto/random.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "tests/unit/support/test.h"
 
 enum { BLOCK = 4096, CHUNK = OWNER_DATA_BYTES_MAX, DISK = (8 << 20) + BLOCK, LONG_MS = 30000 };

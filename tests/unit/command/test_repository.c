@@ -20,7 +20,7 @@
 #include "cluster-sim/command/backup/repository/tree.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/world/page_check.h"
 #include "tests/unit/support/test.h"
 

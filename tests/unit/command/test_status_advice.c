@@ -12,7 +12,7 @@
 /* What a node can tell of itself, or what is known of one that tells nothing. */
 struct node_case {
     const char *name;
-    const char *disk, *reason; /* as include/management.h has them */
+    const char *disk, *reason; /* as include/agent/management.h has them */
     const char *health;
     bool down, silent, joining, filling, host_silent, never_seen, is_replaced;
 };

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "consensus/log_internal.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/log_bench.h"
 
 /* -- cutting the torn tail -- */

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "crypto/aegis.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { BYTES_MAX = 130, ASSOCIATED_BYTES_MAX = 70 };
 

@@ -1,7 +1,7 @@
 /* Rosters: who may sign one, and who can decrypt it. */
 
 #include "crypto/roster.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/crypto_set_up.h"
 #include "tests/unit/support/test.h"
 

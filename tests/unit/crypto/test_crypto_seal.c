@@ -10,7 +10,7 @@
 
 #include "crypto/aegis.h"
 #include "crypto/seal.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/crypto_set_up.h"
 
 static const uint8_t sealing_key[32] = "the sealing key of the cluster";

@@ -5,7 +5,7 @@
 
 #include "drivers/ethernet.h"
 #include "drivers/limits.h"
-#include "include/boot_owner.h"
+#include "include/disk/boot_owner.h"
 
 enum { LAN_NODE = 101, LAN_PORT = 7010, LAN_MSS = 1460 };
 

@@ -5,7 +5,7 @@
 #ifndef EIDOLON_TESTS_PATH_CLUSTER_H
 #define EIDOLON_TESTS_PATH_CLUSTER_H
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "tests/unit/support/group_cluster.h"
 
 struct path {

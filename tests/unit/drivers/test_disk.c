@@ -8,7 +8,7 @@
 #include "drivers/disk/disk.h"
 #include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "tests/unit/support/fake_board.h"
 #include "tests/unit/support/test.h"
 

@@ -6,8 +6,8 @@
 #include "drivers/disk/disk.h"
 #include "drivers/disk/disk_kind.h"
 #include "drivers/limits.h"
-#include "include/disk_format.h"
-#include "include/hash64.h"
+#include "include/disk/format.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/fake_board.h"
 #include "tests/unit/support/test.h"
 

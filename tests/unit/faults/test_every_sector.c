@@ -20,7 +20,7 @@
 
 #include "consensus/log_internal.h"
 #include "consensus/vote.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/store_bench.h"
 
 enum { WORLD_PAGES = 70, PAGES_PRESENT = 20, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 256 << 10, ENTRIES_MAX = 1 << 12, KEPT_ENTRIES = 12, SECTOR = MACHINE_SECTOR_BYTES };

@@ -19,7 +19,7 @@
 
 #include "consensus/log.h"
 #include "consensus/vote.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "tests/unit/support/store_past.h"
 
 enum { WORLD_PAGES = 24, BASE_INDEX = 100, TERM = 3, REGION_BYTES = 1 << 20, TURNS_MAX = 100000, EVENTS_MAX = 4096, WINDOW_MAX = 24 };

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/user.h"
 
 /* Pages of the world: its own code is [OWN_FIRST, OWN_END), its heap [HEAP, PAGES). */

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/console.c" /* metal code is in no host library */
 
 enum { LINES_KEPT = 2048, TRACEBACK_LINES = 300 };

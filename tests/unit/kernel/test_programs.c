@@ -2,8 +2,8 @@
  * the world's tables, a program gets at most what they say and nothing of anybody else. */
 #include <string.h>
 
-#include "include/abi_defects.h"
-#include "include/abi_overlap.h"
+#include "include/abi/defects.h"
+#include "include/abi/overlap.h"
 #include "kernel/limits.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"

@@ -1,8 +1,8 @@
 /* kernel/programs.h when pages are not resident: a missing frame never means zeros or a bad address. */
 #include <string.h>
 
-#include "include/abi_defects.h"
-#include "include/abi_paging.h"
+#include "include/abi/defects.h"
+#include "include/abi/paging.h"
 #include "kernel/programs.h"
 #include "kernel/trap.h"
 #include "tests/unit/kernel/programs_world.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "kernel/space.c" // NOLINT(bugprone-suspicious-include): metal code is in no host library
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/test.h"

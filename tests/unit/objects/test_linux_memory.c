@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
 #include "objects/linux/files/tree.h"

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 #include "tests/unit/support/fake_agent.h"
 
 #define AGENT_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "tests/unit/support/store_survey.h"
 
 struct node *leader, *follower;

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/node/roster/private.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/test.h"

@@ -1,6 +1,6 @@
 /* A kernel of a later release, whose newest ABI is 4, and the worlds that earlier ones left. */
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "tests/unit/support/test.h"
 #undef ABI_VERSION
 #define ABI_VERSION 4u

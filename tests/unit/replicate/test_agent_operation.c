@@ -1,7 +1,7 @@
 /* The built-in agent stores the record of operations, and tells a drain from another stop. */
 #include <sodium.h>
 
-#include "include/agent.h"
+#include "include/agent/agent.h"
 #include "tests/unit/replicate/agent_test.h"
 
 enum { BASE64 = sodium_base64_VARIANT_ORIGINAL };

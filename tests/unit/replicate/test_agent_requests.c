@@ -1,7 +1,7 @@
-/* The built-in agent's ordinary requests (include/agent.h). */
+/* The built-in agent's ordinary requests (include/agent/agent.h). */
 #include "cluster-sim/command/base/limits.h"
-#include "include/agent.h"
-#include "include/management.h"
+#include "include/agent/agent.h"
+#include "include/agent/management.h"
 #include "replicate/agent/handlers.h"
 #include "replicate/agent/member.h"
 #include "tests/unit/replicate/agent_test.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "include/machine.h"
 #include "replicate/world/delta.h"
 #include "tests/unit/support/fake_machine.h"

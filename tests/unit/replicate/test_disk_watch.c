@@ -1,6 +1,6 @@
 /* replicate/node/disk/watch.h, with a disk that answers when the test says so. */
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/node/disk/watch.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/test.h"

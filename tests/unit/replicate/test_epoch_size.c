@@ -1,7 +1,7 @@
 /* replicate/world/epoch_size.h: when an epoch grows, and how a large one is captured and applied. */
 #include <string.h>
 
-#include "include/abi_backlog.h"
+#include "include/abi/backlog.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/world/gate.h"
 #include "replicate/world/image.h"
 #include "tests/unit/support/fake_machine.h"

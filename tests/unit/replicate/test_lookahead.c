@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 #include "replicate/world/lookahead.h"
 #include "tests/unit/support/store_bench.h"
 #include "tests/unit/support/test.h"

@@ -1,7 +1,7 @@
-/* Crash points in clusters of whole nodes, asked for by the world (include/abi_crashes.h). */
+/* Crash points in clusters of whole nodes, asked for by the world (include/abi/crashes.h). */
 #include <string.h>
 
-#include "include/abi_crashes.h"
+#include "include/abi/crashes.h"
 #include "replicate/world/crash_points.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/test.h"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi_crashes.h"
+#include "include/abi/crashes.h"
 #include "replicate/store/store_private.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/store_survey.h"

@@ -8,7 +8,7 @@
 
 enum { TURNS = 20000, WATCH_TURNS = 4000, SEED = 5 };
 
-/* Sets of include/cpu_features.h. UNSET: the node records none. */
+/* Sets of include/disk/cpu_features.h. UNSET: the node records none. */
 enum { UNSET = 0, LESSER = 1, GREATER = LESSER | 2, WITH_FMA = LESSER | 8 };
 
 static int set_up(void **state)

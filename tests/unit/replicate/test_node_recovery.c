@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/test.h"

@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
-#include "include/management.h"
+#include "include/abi/abi.h"
+#include "include/agent/management.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/store_survey.h"

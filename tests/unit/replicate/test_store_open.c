@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/store/store_repair.h"
 #include "tests/unit/support/store_set_up.h"
 #include "tests/unit/support/test.h"

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "include/abi_backlog.h"
-#include "include/abi_rings.h"
+#include "include/abi/backlog.h"
+#include "include/abi/rings.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
 #include "replicate/world/world_paging.h"

@@ -1,6 +1,6 @@
 /* replicate/world/world_cores.h: work that has to wait for a late core. */
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/test.h"

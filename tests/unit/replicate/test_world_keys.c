@@ -1,6 +1,6 @@
 /* The ssh keys that a world gets from a roster (replicate/world/world_keys.h). */
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "replicate/world/world_keys.h"
 #include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "include/abi_defects.h"
+#include "include/abi/defects.h"
 #include "replicate/world/dry_run.h"
 #include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"

@@ -17,7 +17,7 @@
 #define EIDOLON_TESTS_FAKE_AGENT_H
 
 #include "crypto/owner_server.h"
-#include "include/boot_owner.h"
+#include "include/disk/boot_owner.h"
 #include "replicate/agent/request.h"
 
 /* Seeds for a power cut. Any other keeps, drops or tears each unflushed write at random. */

@@ -6,7 +6,7 @@
 
 #include "consensus/group_internal.h"
 #include "include/check.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { LOG_BYTES = 16 << 20, OTHER_DISK_BYTES = 24 << 20, LINK_BYTES = 256 * 1024 };
 

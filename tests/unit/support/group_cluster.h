@@ -9,8 +9,8 @@
 #include "consensus/group.h"
 #include "consensus/peers.h"
 #include "crypto/identity.h"
-#include "include/boot_config.h"
-#include "include/disk_format.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/format.h"
 #include "tests/unit/support/fake_links.h"
 
 enum { CLUSTER_NODES_MAX = 5, CLUSTER_HISTORY = 1 << 17, CLUSTER_ELECTION_MS = 100, CLUSTER_HEARTBEAT_MS = 20 };

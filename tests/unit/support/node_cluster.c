@@ -7,8 +7,8 @@
 #include "consensus/group_internal.h"
 #include "crypto/identity.h"
 #include "crypto/random.h"
-#include "include/abi.h"
-#include "include/elf.h"
+#include "include/abi/abi.h"
+#include "include/abi/elf.h"
 #include "include/check.h"
 
 enum { LINK_BYTES = 256 * 1024, TICKS_MAX = 16, PERIOD_MS = 18, RESTART_TURNS = 5, HEARTBEAT_MS = 20, ELECTION_MS = 100 };

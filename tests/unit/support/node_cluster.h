@@ -6,7 +6,7 @@
 #ifndef EIDOLON_TESTS_NODE_CLUSTER_H
 #define EIDOLON_TESTS_NODE_CLUSTER_H
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "replicate/node/node_internal.h"
 #include "tests/unit/support/fake_links.h"
 

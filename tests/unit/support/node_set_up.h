@@ -2,7 +2,7 @@
 #ifndef EIDOLON_TESTS_NODE_SET_UP_H
 #define EIDOLON_TESTS_NODE_SET_UP_H
 
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "tests/unit/support/node_cluster.h"
 
 extern struct nodes *nodes;

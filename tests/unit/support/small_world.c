@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "include/elf.h"
+#include "include/abi/elf.h"
 #include "replicate/node/node.h"
 
 void machine_registers_init(uint8_t registers[1024], uint64_t entry, uint64_t stack)

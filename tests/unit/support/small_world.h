@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 enum { SMALL_WORLD_ELF_BYTES = 3 * 4096 };
 

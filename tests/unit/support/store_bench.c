@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 #include "replicate/world/delta.h"
 
 static enum page_rights writable(void *context, uint32_t page)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 const struct command_option call_detach_option = {"--detach", .letter = 'd',
                                                   .help = "run it in the background"};

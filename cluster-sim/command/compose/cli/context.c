@@ -12,7 +12,7 @@
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 const char *const *compose_words(const struct arguments *arguments)
 {

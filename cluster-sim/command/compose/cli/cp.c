@@ -9,7 +9,7 @@
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/data/transfer.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 #include "objects/programs/file_stream/walk.h"
 
 static const struct command_option archive_option = {"--archive", .letter = 'a',

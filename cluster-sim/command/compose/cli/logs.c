@@ -11,7 +11,7 @@
 #include "cluster-sim/command/compose/cli/call.h"
 #include "cluster-sim/command/compose/cli/context.h"
 #include "cluster-sim/command/compose/cli/log_time.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 static const struct command_option follow_option = {
     "--follow", .letter = 'f', .help = "keep printing, until none of the containers runs"};

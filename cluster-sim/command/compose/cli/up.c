@@ -15,7 +15,7 @@
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/ports.h"
 #include "cluster-sim/command/compose/runtime.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 static const struct command_option detach_option = {
     "--detach", .letter = 'd', .help = "return when the services have started"};

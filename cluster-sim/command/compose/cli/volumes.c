@@ -12,7 +12,7 @@
 #include "cluster-sim/command/compose/identity.h"
 #include "cluster-sim/command/compose/place.h"
 #include "cluster-sim/command/compose/projects.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 static const struct command_option quiet_option = {"--quiet", .letter = 'q',
                                                    .help = "print only the names"};

@@ -9,7 +9,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/compose/file/input.h"
 #include "cluster-sim/command/compose/host_tree.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 enum { LINE_CHARACTERS_MAX = 1024 };
 

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/compose/projects.h"
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/compose/undo.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 #define WHAT "compose volume import"
 

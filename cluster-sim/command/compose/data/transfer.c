@@ -16,7 +16,7 @@
 #include "cluster-sim/command/compose/data/tar.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "include/check.h"
-#include "include/container_store.h"
+#include "include/world/container_store.h"
 
 enum { CHILD_DONE, CHILD_FAILED, CHILD_LOST_PEER };
 

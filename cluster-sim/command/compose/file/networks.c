@@ -8,7 +8,7 @@
 #include "cluster-sim/command/compose/file/message.h"
 #include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 
 static const char assigned[] =
     "addresses are assigned automatically, and services are found by name";

@@ -14,7 +14,7 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/rekey.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 
 #define VERB "keys rotate"
 

@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/hash64.h"
+#include "include/disk/hash64.h"
 
 enum { VERSION = 1 };
 

@@ -14,7 +14,7 @@
 
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/outcome.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 enum { PLAN_STEPS_MAX = 3, PLAN_REFUSAL_BYTES = 400 };
 

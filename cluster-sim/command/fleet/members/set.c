@@ -14,7 +14,7 @@
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/rolling.h"
 #include "cluster-sim/command/state/roster_file.h"
-#include "include/agent_settings.h"
+#include "include/agent/settings.h"
 
 static struct {
     struct cluster_status status;

@@ -11,7 +11,7 @@
 #include "cluster-sim/command/cluster/forward.h"
 #include "cluster-sim/command/history/objects/relay.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/object_links.h"
+#include "include/world/object_links.h"
 
 enum { ADDRESS_BYTES = 24, TOKEN_BYTES = 256, METHODS_BYTES_MAX = 4096, CELL_CHARACTERS_MAX = 256 };
 

@@ -15,9 +15,9 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/tar_write.h"
 #include "cluster-sim/command/state/files.h"
-#include "include/boot_config.h"
 #include "include/check.h"
-#include "include/object_links.h"
+#include "include/disk/boot_config.h"
+#include "include/world/object_links.h"
 
 enum {
     OUTPUT_BYTES_MAX = 2 << 20,

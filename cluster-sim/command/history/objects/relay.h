@@ -1,4 +1,4 @@
-/* Requests to the relay of object links in a world (include/object_links.h). `what` is the command,
+/* Requests to the relay of object links in a world (include/world/object_links.h). `what` is the command,
  * for messages. Failures are reported. */
 #ifndef EIDOLON_COMMAND_OBJECTS_RELAY_H
 #define EIDOLON_COMMAND_OBJECTS_RELAY_H

@@ -12,7 +12,7 @@
 #include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/history/world_settings.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "include/object_upgrade.h"
+#include "include/world/object_upgrade.h"
 
 enum { PASSES_MAX = 3 };
 

@@ -28,8 +28,8 @@
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/state/sizes.h"
-#include "include/object_upgrade.h"
 #include "include/release.h"
+#include "include/world/object_upgrade.h"
 
 #define WHAT "object upgrade"
 

@@ -8,7 +8,7 @@
 #include "cluster-sim/command/client/capture.h"
 #include "cluster-sim/command/client/shell.h"
 #include "include/check.h"
-#include "include/object_command.h"
+#include "include/world/object_command.h"
 
 enum { OUTPUT_BYTES_MAX = 256 << 20, ERRORS_BYTES_MAX = 1 << 20, NO_SUCH_PROGRAM = 127 };
 

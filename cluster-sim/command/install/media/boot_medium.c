@@ -13,7 +13,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/install/media/boot_script.h"
 #include "cluster-sim/command/install/media/workshop.h"
-#include "include/installer.h"
+#include "include/agent/installer.h"
 #include "replicate/agent/kernel_slot.h"
 
 /* The installer's script runs that of an installed disk. */

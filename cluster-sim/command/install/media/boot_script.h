@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "include/disk_layout.h"
+#include "include/disk/layout.h"
 
 /* The GRUB modules that it needs, besides the firmware's disk and video drivers. */
 #define BOOT_SCRIPT_MODULES                                                                  \

@@ -11,7 +11,7 @@
 
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/disks/bundle.h"
-#include "include/disk_info.h"
+#include "include/agent/disk_info.h"
 
 enum { INSTALLED_EXTENT_BYTES_MAX = 256 << 10 };
 

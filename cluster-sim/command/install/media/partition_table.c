@@ -4,7 +4,7 @@
 #include <sys/random.h>
 
 #include "include/check.h"
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 static const struct {
     const char *name;

@@ -1,9 +1,9 @@
-/* Places the partitions of an installed disk, and encodes its table (include/gpt.h). No I/O. */
+/* Places the partitions of an installed disk, and encodes its table (include/disk/gpt.h). No I/O. */
 #ifndef EIDOLON_COMMAND_MEDIA_PARTITION_TABLE_H
 #define EIDOLON_COMMAND_MEDIA_PARTITION_TABLE_H
 
-#include "include/disk_layout.h"
-#include "include/gpt.h"
+#include "include/disk/gpt.h"
+#include "include/disk/layout.h"
 
 /* Partitions begin at multiples of this. At least as much is left at both ends of the disk. */
 enum { PARTITION_ALIGNMENT = 1 << 20 };

@@ -10,7 +10,7 @@
 #include "cluster-sim/command/network/background_call.h"
 #include "cluster-sim/command/network/node_request.h"
 #include "cluster-sim/command/nodes/agents/first_disk.h"
-#include "include/agent.h"
+#include "include/agent/agent.h"
 
 static struct background_call calls[COMMAND_NODES_MAX];
 static char releases[COMMAND_NODES_MAX + 1][STATUS_WORD_BYTES];

@@ -1,4 +1,4 @@
-/* Requests to the agents on a cluster's hosts (include/agent.h), sent through the background
+/* Requests to the agents on a cluster's hosts (include/agent/agent.h), sent through the background
  * process. Works in the cluster's directory. */
 #ifndef EIDOLON_COMMAND_AGENTS_H
 #define EIDOLON_COMMAND_AGENTS_H

@@ -5,7 +5,7 @@
 
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 
 struct owner_client *agent_client_new(const struct cluster *cluster, unsigned node,
                                       char reason[REASON_BYTES_MAX])

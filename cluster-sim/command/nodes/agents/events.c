@@ -1,4 +1,4 @@
-/* Fetches events from the agents on a cluster's hosts (include/agent.h, `agent events`). */
+/* Fetches events from the agents on a cluster's hosts (include/agent/agent.h, `agent events`). */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* Uploads kernels and bundles to the agents, in chunks (include/agent.h). */
+/* Uploads kernels and bundles to the agents, in chunks (include/agent/agent.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>

@@ -1,4 +1,4 @@
-/* Reads the disk of a node on another host through its agent (include/agent.h). */
+/* Reads the disk of a node on another host through its agent (include/agent/agent.h). */
 #ifndef EIDOLON_COMMAND_HOST_DISK_H
 #define EIDOLON_COMMAND_HOST_DISK_H
 

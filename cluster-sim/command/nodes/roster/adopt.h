@@ -10,7 +10,7 @@
 #define EIDOLON_COMMAND_NODES_ROSTER_ADOPT_H
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 /* Adopt `roster`, whose authority the caller has checked, and update *cluster. An earlier one than
  * DIR's is ignored; the same one writes all files again. DIR needs `cluster`, ssh/owner and one

@@ -7,7 +7,7 @@
 #define EIDOLON_COMMAND_NODES_AGENT_ROSTER_H
 
 #include "cluster-sim/command/state/cluster.h"
-#include "include/roster.h"
+#include "include/disk/roster.h"
 #include "include/status.h"
 
 /* Get the agent's newest committed roster. `host` is [USER@]HOST. The result is intact and signed

@@ -2,7 +2,7 @@
 #ifndef EIDOLON_COMMAND_NODES_ROSTER_CHOICE_H
 #define EIDOLON_COMMAND_NODES_ROSTER_CHOICE_H
 
-#include "include/roster.h"
+#include "include/disk/roster.h"
 
 /* The node with the latest offer. `offers` is indexed by node number, and those of `valid` have
  * passed their checks against `known`. A revoked administrator can still make such an offer, so one

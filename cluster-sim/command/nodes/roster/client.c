@@ -21,7 +21,7 @@
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 
 enum {
     POLL_MS = 100,

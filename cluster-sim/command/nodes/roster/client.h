@@ -1,4 +1,4 @@
-/* Fetches the cluster's roster (include/roster.h) from its nodes, and commits new ones.
+/* Fetches the cluster's roster (include/disk/roster.h) from its nodes, and commits new ones.
  *
  * Only a committed roster enters DIR, so a command that dies leaves at worst a stale directory,
  * which the next one refreshes. Works in the cluster's directory. The caller must not hold

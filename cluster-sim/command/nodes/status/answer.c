@@ -1,4 +1,4 @@
-/* Parses a node's answer to `status` (include/management.h). Unknown lines and keys are ignored,
+/* Parses a node's answer to `status` (include/agent/management.h). Unknown lines and keys are ignored,
  * and a missing or malformed value is empty or 0. */
 #include <inttypes.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/status/status.h"
-#include "include/management.h"
+#include "include/agent/management.h"
 #include "include/release.h"
 
 enum { LINE_BYTES = 1024 };

@@ -9,7 +9,7 @@
 
 /* --- One node --- */
 
-/* Which words a disk that keeps its node out has for that: include/management.h. */
+/* Which words a disk that keeps its node out has for that: include/agent/management.h. */
 static enum node_need need_of_disk(const struct cluster *cluster, const struct node_status *node)
 {
     if (strcmp(node->disk_state, "failed") == 0) {

@@ -1,5 +1,5 @@
 /* What a node reports of its roster: the lines `roster`, `member` and `lineage` of
- * include/management.h. */
+ * include/agent/management.h. */
 #ifndef EIDOLON_COMMAND_NODES_STATUS_ROSTER_H
 #define EIDOLON_COMMAND_NODES_STATUS_ROSTER_H
 

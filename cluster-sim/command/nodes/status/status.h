@@ -19,8 +19,8 @@
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/machine_kind.h"
-#include "include/abi.h"
-#include "include/agent_operation.h"
+#include "include/abi/abi.h"
+#include "include/agent/operation.h"
 #include "include/condition.h"
 #include "replicate/agent/kernel_slot.h"
 
@@ -66,7 +66,7 @@ struct world_notice {                        /* struct abi_notice, as its node t
     char text[ABI_NOTICE_TEXT_BYTES + 1];
 };
 
-struct world_health {                        /* include/management.h, `health` */
+struct world_health {                        /* include/agent/management.h, `health` */
     char isolation[STATUS_WORD_BYTES];       /* empty: it does not run the world */
     uint64_t stalled_ms, damaged_ms;
     char exhausted[STATUS_REASON_BYTES];     /* empty: nothing */
@@ -83,7 +83,7 @@ struct condition {
     uint64_t number;                         /* for NUMBER in the advice */
 };
 
-/* The lines `kernel` and `watchdog` of include/agent.h. Empty: not reported. */
+/* The lines `kernel` and `watchdog` of include/agent/agent.h. Empty: not reported. */
 struct node_kernel {
     char hash[KERNEL_HASH_TEXT_BYTES], next[KERNEL_HASH_TEXT_BYTES], failed[KERNEL_HASH_TEXT_BYTES];
     bool is_trial;
@@ -107,9 +107,9 @@ struct node_status {
     char absence[STATUS_REASON_BYTES];       /* why there is no QEMU, or no answer */
     bool answered;                           /* its management port did; what follows is then set */
     char release[STATUS_WORD_BYTES];
-    bool is_finalized;                       /* include/management.h, `formats` */
+    bool is_finalized;                       /* include/agent/management.h, `formats` */
     char reason[STATUS_REASON_BYTES];        /* why it is not well; empty if it is */
-    char lacks[STATUS_WORD_BYTES];           /* include/management.h, `processor`; empty: nothing */
+    char lacks[STATUS_WORD_BYTES];           /* include/agent/management.h, `processor`; empty: nothing */
     uint64_t cpu_features;                   /* of that line */
     char missing_features[STATUS_REASON_BYTES]; /* the same, `features` */
     char role[STATUS_WORD_BYTES];
@@ -123,19 +123,19 @@ struct node_status {
     char incarnation[STATUS_WORD_BYTES];
     uint64_t boot, uptime_ms;
     char disk_state[STATUS_WORD_BYTES];
-    char time_source[STATUS_WORD_BYTES]; /* include/management.h; empty: as above */
+    char time_source[STATUS_WORD_BYTES]; /* include/agent/management.h; empty: as above */
     uint64_t cores_configured, cores_online; /* 0: not reported, so one */
-    char accelerator[STATUS_WORD_BYTES];     /* include/management.h; empty: not reported */
+    char accelerator[STATUS_WORD_BYTES];     /* include/agent/management.h; empty: not reported */
     char timers_cause[STATUS_WORD_BYTES];    /* the same */
     uint64_t election_timeout_ms;
     char reach[STATUS_WORD_BYTES]; /* as hosts_reach_text; empty: it is always online */
     char vlan[STATUS_WORD_BYTES]; /* as hosts_vlan_text; empty: the node can have none */
     char time_server[STATUS_WORD_BYTES]; /* `-`: it has none */
     char time_refusal[STATUS_WORD_BYTES];
-    char disk_health[STATUS_WORD_BYTES];     /* include/management.h; empty: its disk is not ok */
+    char disk_health[STATUS_WORD_BYTES];     /* include/agent/management.h; empty: its disk is not ok */
     uint64_t disk_takes_us;
     uint64_t disk_others_us;
-    bool tells_behind;                       /* include/management.h, `behind`; no: its disk is not ok */
+    bool tells_behind;                       /* include/agent/management.h, `behind`; no: its disk is not ok */
     uint64_t own_behind_ms, disk_behind_ms;
     char start[STATUS_WORD_BYTES];
     uint64_t start_done, start_all;

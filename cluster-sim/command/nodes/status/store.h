@@ -1,4 +1,4 @@
-/* What a node's `status` says of its cache and its page store (include/management.h). */
+/* What a node's `status` says of its cache and its page store (include/agent/management.h). */
 #ifndef EIDOLON_COMMAND_NODES_STATUS_STORE_H
 #define EIDOLON_COMMAND_NODES_STATUS_STORE_H
 

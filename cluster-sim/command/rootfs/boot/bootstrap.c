@@ -14,7 +14,7 @@
 #include "cluster-sim/command/rootfs/inner_cluster.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/system_settings.h"
+#include "include/world/system_settings.h"
 
 #define BOOTSTRAP "birth"
 

@@ -16,9 +16,9 @@
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
-#include "include/abi.h"
-#include "include/hash64.h"
-#include "include/system_settings.h"
+#include "include/abi/abi.h"
+#include "include/disk/hash64.h"
+#include "include/world/system_settings.h"
 #include "replicate/world/image.h"
 #include "replicate/world/page_check.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 #include "replicate/world/world_record.h"
 
 /* The file's header. The page numbers follow, ascending, then the pages' contents. */

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "include/disk_format.h"
+#include "include/disk/format.h"
 
 struct system_marks {
     uint8_t key[16]; /* random: no page has it by chance */

@@ -15,7 +15,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
-#include "include/container_index.h"
+#include "include/world/container_index.h"
 
 /* A SHA-256 in hexadecimal. */
 struct digest {

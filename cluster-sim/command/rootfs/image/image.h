@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "cluster-sim/command/rootfs/scratch.h"
-#include "include/container_index.h"
+#include "include/world/container_index.h"
 
 /* When a registry is asked. Images of the other transports are always read from their source. */
 enum image_pull {
@@ -42,7 +42,7 @@ const char *oci_image_fetch(const char *reference, const char *directory, enum i
 /* After oci_image_fetch: its registry did not answer, so it failed or came from the cache. */
 bool oci_image_met_outage(const struct oci_image *image);
 
-/* Verify the layers, and write the layer files and the index (include/container_index.h). They
+/* Verify the layers, and write the layer files and the index (include/world/container_index.h). They
  * last until oci_image_free. A second call does nothing. */
 const char *oci_image_unpack(struct oci_image *image);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/programs/container/limits.h"
 
 #define REVERSE_ZONE ".1.77.10.in-addr.arpa"

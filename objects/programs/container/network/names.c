@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/spec.h"
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/network/resolution.h"

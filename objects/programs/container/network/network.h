@@ -1,4 +1,4 @@
-/* A container's network namespace (include/container_network.h) and name resolution. */
+/* A container's network namespace (include/world/container_network.h) and name resolution. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_NETWORK_H
 #define OBJECTS_PROGRAMS_CONTAINER_NETWORK_NETWORK_H
 

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "include/container_network.h"
+#include "include/world/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/network/names.h"

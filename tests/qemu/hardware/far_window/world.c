@@ -1,6 +1,6 @@
 /* A world of more than 512 GiB that uses pages all over both windows, and checks that its program
  * reaches none of them. It stops itself with "all is right by method N", or with what is wrong. */
-#include "include/abi_paging.h"
+#include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 
 #define PAGE ABI_PAGE_BYTES

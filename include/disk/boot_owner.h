@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/boot_network.h"
+#include "include/disk/boot_network.h"
 
 #define BOOT_OWNER_MAGIC 0x4e574f4e444945ull /* "EIDNOWN" */
 #define BOOT_OWNER_VERSION 1u

@@ -12,11 +12,11 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/boot_config.h"
-#include "include/boot_ssh.h"
-#include "include/hash64.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/boot_ssh.h"
+#include "include/disk/hash64.h"
 #include "include/status.h"
-#include "include/vlan.h"
+#include "include/world/vlan.h"
 
 #define BOOT_NETWORK_MAGIC 0x54454e4e444945ull /* "EIDNNET" */
 #define BOOT_NETWORK_VERSION 1u

@@ -1,4 +1,4 @@
-/* The record of `agent operation` (include/agent.h): which command is changing the cluster, and
+/* The record of `agent operation` (include/agent/agent.h): which command is changing the cluster, and
  * which ones have not finished. Each agent and each cluster's directory has a copy, and the highest
  * revision counts. Agents read only the revisions. Fixed size, little-endian; part of a disk
  * format. Zeros: there has been no operation. */

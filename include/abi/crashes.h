@@ -3,7 +3,7 @@
 #ifndef EIDOLON_ABI_CRASHES_H
 #define EIDOLON_ABI_CRASHES_H
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* rdi: an epoch, as ABI_CALL_COMMIT returns it; rsi: the number of a crash point that must stay, or
  * 0. Asks for a crash point (replicate/world/crash_points.h) of that epoch or a later one. It does

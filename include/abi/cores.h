@@ -11,8 +11,8 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "include/abi.h"
-#include "include/abi_isolation.h"
+#include "include/abi/abi.h"
+#include "include/abi/isolation.h"
 
 #define ABI_CORES_MAX 16 /* including core 0 */
 #define ABI_SLOT_BYTES 2048

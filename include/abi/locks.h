@@ -2,7 +2,7 @@
  *
  * The world lists them in the *lock table*, a radix tree in its own memory. So the table is
  * replicated, stored and rewound like any other state, and each node reads its own copy. A node
- * keeps up to ABI_PAGING_LOCKS_MAX pages (include/abi_paging.h), those of the table included, and
+ * keeps up to ABI_PAGING_LOCKS_MAX pages (include/abi/paging.h), those of the table included, and
  * reports if there are more.
  *
  * A page's number is its place divided by ABI_PAGE_BYTES. Its upper bits select a link in the root
@@ -11,7 +11,7 @@
 #ifndef EIDOLON_ABI_LOCKS_H
 #define EIDOLON_ABI_LOCKS_H
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* Written by the world. */
 #define ABI_LOCKS_ADDRESS (ABI_RING_STATE_ADDRESS + 0x900)

@@ -12,8 +12,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/boot_config.h"
-#include "include/hash64.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/hash64.h"
 #include "include/status.h"
 
 #define BOOT_FIRST_MAGIC 0x5453524946444945ull /* "EIDFIRST" */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 #define ABI_ADMINS_ADDRESS (ABI_INFO_ADDRESS + 1024) /* in the ABI page */
 

@@ -1,4 +1,4 @@
-/* Rules of include/agent.h that the host's agent and the built-in agent share. */
+/* Rules of include/agent/agent.h that the host's agent and the built-in agent share. */
 #ifndef EIDOLON_AGENT_RULES_H
 #define EIDOLON_AGENT_RULES_H
 

@@ -7,7 +7,7 @@
 #ifndef EIDOLON_ABI_OUTAGES_H
 #define EIDOLON_ABI_OUTAGES_H
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* rdi: the limit in ms, or 0 for none. Returns 0; -ABI_EINVAL: it is out of range. */
 #define ABI_CALL_OUTAGE_LIMIT 40

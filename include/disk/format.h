@@ -7,7 +7,7 @@
  *   block 5              what a node writes to see whether its disk answers; never read
  *   block 6 to 15        copies of the page store's top blocks (replicate/store/store_copies.c)
  *   block 16 to 47       the log's parity (consensus/log_parity.h)
- *   block 48 to 51       two copies of the roster (include/roster.h)
+ *   block 48 to 51       two copies of the roster (include/disk/roster.h)
  *   block 52, 53         the log's marks (consensus/log_mark.h)
  *   block 60             notices of ended lineages (replicate/roster/lineage.h)
  *   log_offset           log region, a ring of records (format in consensus/log.h)

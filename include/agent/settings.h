@@ -1,4 +1,4 @@
-/* The record of `agent settings` and `agent configure` (include/agent.h): what a node gets at its
+/* The record of `agent settings` and `agent configure` (include/agent/agent.h): what a node gets at its
  * next start. Fixed size, little-endian.
  *
  * The world's address, the network, the timers and the time server are *shared*: all nodes have the
@@ -10,7 +10,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "include/boot_network.h"
+#include "include/disk/boot_network.h"
 
 struct time_server {
     uint8_t address[4];

@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/boot_config.h"
+#include "include/disk/boot_config.h"
 #include "include/node_set.h"
 
 #define ROSTER_MAGIC 0x54534f524e444945ull /* "EIDNROST" */

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* rdi: address of an aligned struct abi_watch, or 0; rsi: ns (ABI_WATCH_NS_MIN or more). From then on:
  *   - Every fault of the world's own code leads to its fault handler, with ABI_FAULT_OWN in `error`.

@@ -1,4 +1,4 @@
-/* The frame rings of include/abi.h from version 2 on: what a freeze may erase, so that it is not
+/* The frame rings of include/abi/abi.h from version 2 on: what a freeze may erase, so that it is not
  * replicated.
  *
  * - A receive slot may become zeros once receive_consumed has passed it.
@@ -8,7 +8,7 @@
 #ifndef EIDOLON_ABI_RINGS_H
 #define EIDOLON_ABI_RINGS_H
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 #define ABI_FRAME_EXPENDABLE ABI_FRAME_BYTES_MAX /* the index in `frame` of the mark, which is 1 */
 #define ABI_FRAME_ERASED_BYTES 14u

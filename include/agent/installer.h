@@ -5,10 +5,10 @@
  * ignore lines that they do not know. Requests that begin with `check` are the self-check's.
  *
  *   installer machine  `machine release A.B.C memory BYTES features HEX v3 0|1 lacks NAMES|-`
- *                      features: include/cpu_features.h. lacks: what Linux programs need
+ *                      features: include/disk/cpu_features.h. lacks: what Linux programs need
  *   installer disks    close the disk, and list all, each as
  *                      `disk SERIAL driver NAME bytes N sector N holds WORD installed 0|1
- *                      cluster HEX node N failing 0|1 model TEXT` (include/disk_info.h)
+ *                      cluster HEX node N failing 0|1 model TEXT` (include/agent/disk_info.h)
  *   installer open SERIAL
  *                      open a disk for this connection alone. NOT_EMPTY: it holds data
  *   installer erase SERIAL
@@ -24,7 +24,7 @@
 #ifndef EIDOLON_INSTALLER_H
 #define EIDOLON_INSTALLER_H
 
-#include "include/disk_info.h"
+#include "include/agent/disk_info.h"
 
 /* The whole boot module that makes the kernel run the installer. */
 #define INSTALLER_MODULE "eidolon installer\n"

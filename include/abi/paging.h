@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* --- Addresses --- */
 
@@ -70,6 +70,6 @@ struct abi_paging {
 #define ABI_PAGING_THROTTLED 4   /* 1: bulk writers should wait for a change of ARRIVALS */
 #define ABI_PAGING_MISSES 5      /* on this node since its start */
 #define ABI_PAGING_WHOLE 6       /* 1: all pages are resident, and no writer is throttled */
-#define ABI_PAGING_LOCKS_MAX 7   /* pages that it keeps locked (include/abi_locks.h) */
+#define ABI_PAGING_LOCKS_MAX 7   /* pages that it keeps locked (include/abi/locks.h) */
 
 #endif

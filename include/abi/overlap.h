@@ -1,7 +1,7 @@
 /* The world ABI, version 2: programs with data at the addresses of the world's own memory.
  *
  * A program that is linked for fixed addresses may reach beyond ABI_WORLD_BASE. With process
- * isolation (include/abi_isolation.h) those addresses are unused while it runs, so its address
+ * isolation (include/abi/isolation.h) those addresses are unused while it runs, so its address
  * space may *overlap* the world's own memory. Each switch between such a program and the world's
  * own code flushes the TLB. */
 #ifndef EIDOLON_ABI_OVERLAP_H
@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* Returns 1 if spaces may overlap, 0 without ABI_CALL_ISOLATE. */
 #define ABI_CALL_OVERLAP 24

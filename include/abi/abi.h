@@ -13,8 +13,8 @@
  *
  * Programs (version 2): besides its own code a world may run programs that know nothing of it, Linux' own for example. They stand in address spaces whose
  * tables the world keeps in its memory; their `syscall` instructions, their faults and the end of their time lead to handlers of the world. rdtsc and
- * rdtscp tell the world's clock, in ns. include/abi_isolation.h keeps programs from the world's own
- * memory, and include/abi_defects.h lets a world survive its own defects. A handler sets MXCSR and
+ * rdtscp tell the world's clock, in ns. include/abi/isolation.h keeps programs from the world's own
+ * memory, and include/abi/defects.h lets a world survive its own defects. A handler sets MXCSR and
  * the x87 control word before it calculates, as a program may have unmasked exceptions.
  *
  * Memory: the world owns [ABI_WORLD_BASE, ABI_WORLD_BASE + memory_bytes). The first pages hold the ABI page, the rings and the
@@ -27,8 +27,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/abi_isolation.h"
-#include "include/vlan.h"
+#include "include/abi/isolation.h"
+#include "include/world/vlan.h"
 
 /* The newest that this source knows. A world says in its ELF which one it speaks: a note of the name ABI_NOTE_NAME and the type ABI_NOTE_VERSION with the
  * number (u32); without one it is the oldest. A stored world goes on under the version that it was born with, so a kernel serves all from
@@ -93,11 +93,11 @@ struct abi_info {
     uint32_t console_released;  /* console bytes released so far, modulo 2^32 */
     uint32_t resume_kind;       /* enum abi_resume of the last change of `resumed` */
     uint64_t off_ns;            /* for so long in all no node was on: what the world's clock lacks of real time */
-    /* For ssh, as include/boot_ssh.h has them. Zeros: the cluster has none, or no kernel that knows them has resumed the world yet.
+    /* For ssh, as include/disk/boot_ssh.h has them. Zeros: the cluster has none, or no kernel that knows them has resumed the world yet.
      * An older one leaves them as they stand. */
     uint8_t ssh_host_seed[32];
     uint8_t ssh_owner_key[32];
-    /* As include/boot_network.h has them. Address, netmask and gateway above may have changed at a
+    /* As include/disk/boot_network.h has them. Address, netmask and gateway above may have changed at a
      * resume, too. An older kernel leaves all of them as they stand. */
     uint8_t resolver[4];       /* zeros: the address behind the gateway's */
     uint8_t reserved_too[4];

@@ -99,7 +99,7 @@
  *
  *   roster get OFFSET
  *                 (any node, also a removed one) its
- *                 committed roster (include/roster.h): `roster generation N`, then lines
+ *                 committed roster (include/disk/roster.h): `roster generation N`, then lines
  *                 `data BASE64` with up to MANAGEMENT_ROSTER_GET_BYTES in all; none at generation 0
  *   roster put OFFSET BASE64
  *                 up to MANAGEMENT_ROSTER_LINE_BYTES of a proposed roster, into this node's RAM
@@ -131,7 +131,7 @@
  *   node N raft_id HEX incarnation HEX boot N uptime_ms N
  *   processor lacks WORD,WORD...|- has HEX
  *                 what its processor lacks of fsgsbase, smep and smap, to run worlds of Linux programs
- *                 HEX: its features (include/cpu_features.h)
+ *                 HEX: its features (include/disk/cpu_features.h)
  *   features missing WORD,WORD...
  *                 only if its processor lacks features that the world has seen: it does not run it
  *   raft role leader|follower|candidate|joining term N commit_index N applied_index N last_index N leader N voter 0|1 majority 0|1
@@ -202,9 +202,9 @@
  *   condition kind NAME reason TEXT
  *                 (for each one that the node has) include/condition.h
  *   vlan setting ID:ADDRESS/PREFIX|none
- *                 (of a node on a host) include/vlan.h
+ *                 (of a node on a host) include/world/vlan.h
  *   network reach online|offline
- *                 (of a node on a host) include/boot_network.h
+ *                 (of a node on a host) include/disk/boot_network.h
  *   machine accelerator kvm|tcg|other|none
  *                 by CPUID; other: another hypervisor; none: bare metal
  *   timers election_ms N cause none|late|host|peer|fixed

@@ -2,7 +2,7 @@
  *
  * The agent (`eidolon node run`) owns the node's QEMU, log and management port. It listens on TCP
  * port AGENT_PORT for the owner and a read-only monitor (crypto/owner_link.h). Lines that do not
- * begin with `agent ` are relayed to the management port (include/management.h). All replies are
+ * begin with `agent ` are relayed to the management port (include/agent/management.h). All replies are
  * prompt: the client starts a long operation, and then polls.
  *
  * Everything after ` reason ` in a line is free text to its end.
@@ -48,12 +48,12 @@
  *   agent settings all
  *                     `data BASE64`: a struct agent_settings
  *   agent configure BASE64
- *                     apply a struct agent_change (include/agent_settings.h) to the node's next
+ *                     apply a struct agent_change (include/agent/settings.h) to the node's next
  *                     start. `error STALE`: the settings have changed, or are newer. A line
  *                     `staging short`: with these sizes, a built-in agent has no room for the
  *                     bundle of a full world
  *   agent operation   `lease left_ms N` and `data BASE64`: a struct agent_operation
- *                     (include/agent_operation.h)
+ *                     (include/agent/operation.h)
  *   agent operation set BASE64
  *                     store such a record, and renew the lease. `error STALE`: the agent has one
  *                     that is later than its `previous`

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 /* Returns a packed struct abi_backlog, so that asking dirties no page; -ABI_ENOSYS on an older
  * kernel. */

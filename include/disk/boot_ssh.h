@@ -11,8 +11,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "include/boot_config.h"
-#include "include/hash64.h"
+#include "include/disk/boot_config.h"
+#include "include/disk/hash64.h"
 #include "include/status.h"
 
 #define BOOT_SSH_MAGIC 0x4853534e444945ull /* "EIDNSSH" */

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "include/abi.h"
+#include "include/abi/abi.h"
 
 #define BOOT_CONFIG_MAGIC 0x544f4f424e444945ull /* "EIDNBOOT" */
 #define BOOT_CONFIG_VERSION 1u
