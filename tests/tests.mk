@@ -53,7 +53,7 @@ $(build)/tests/lossy_kernel.elf: | $(programs_elf) # for its directory
 test-qemu: $(build)/tests/lossy_kernel.elf
 
 # For the tests of object links.
-flags_objects/examples/ledger.c.o := -Iobjects/libeidolon
+flags_objects/examples/ledger.c.o := -Iobjects/programs/libeidolon
 $(build)/tests/ledger: $(call objects_of,musl,objects/examples/ledger.c) $(musl_libraries)
 	$(call say,LD,'$@')
 	@mkdir -p $(@D)
@@ -134,7 +134,7 @@ $(build)/fuzz/tests/fuzz/fuzz_compose: test_uses := -lglib-2.0 -ljansson -lyaml
 
 # libeidolon without sockets. The fuzzer knows the secrets.
 $(build)/fuzz/tests/fuzz/fuzz_rpc: $(call objects_of,fuzz, \
-	$(patsubst %,objects/libeidolon/%.c,buffer decode dispatch encode error registry token))
+	$(patsubst %,objects/programs/libeidolon/%.c,buffer decode dispatch encode error registry token))
 $(build)/fuzz/tests/fuzz/fuzz_rpc: test_uses := -ljansson -Wl,--wrap=getentropy
 
 include tests/fuzz/hosted/hosted.mk

@@ -18,8 +18,7 @@ cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_roo
 	-isystem $(linux_include) $(hardening)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create
-cpython_modules := $(wildcard $(patsubst %,objects/%/*.py,root applications rpc rpc/* python/* \
-	control desktop))
+cpython_modules := $(wildcard objects/python/*/*.py objects/python/rpc/*/*.py)
 
 $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/python/*.h) objects/world/python/requests.h \
 		objects/python/cpython.mk $(cpython_stamp) $(linux_include)/stamp

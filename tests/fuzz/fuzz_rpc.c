@@ -1,11 +1,11 @@
 /* libeidolon's decoders and access rules, without sockets. Input: lines of another user, who has
  * only the socket for references. Secrets count up from 0, which is a limited reference. */
-#include "objects/libeidolon/client.h"
-#include "objects/libeidolon/decode.h"
-#include "objects/libeidolon/dispatch.h"
-#include "objects/libeidolon/encode.h"
-#include "objects/libeidolon/limits.h"
-#include "objects/libeidolon/server.h"
+#include "objects/programs/libeidolon/client.h"
+#include "objects/programs/libeidolon/decode.h"
+#include "objects/programs/libeidolon/dispatch.h"
+#include "objects/programs/libeidolon/encode.h"
+#include "objects/programs/libeidolon/limits.h"
+#include "objects/programs/libeidolon/server.h"
 #include "tests/fuzz/support/fuzz.h"
 
 /* No input is long enough to contain it. */

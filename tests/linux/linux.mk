@@ -50,7 +50,7 @@ $(build)/tests/linux-abuse/%: tests/linux/abuse/%.c tests/linux/abuse/abuse.h
 	$(quiet)$(CC) -std=gnu17 $(own_warnings) -D_GNU_SOURCE -O1 -static -pthread $< -o $@
 
 linux_programs += $(build)/tests/saving_server
-flags_tests/programs/saving_server.c.o := -Iobjects/libeidolon
+flags_tests/programs/saving_server.c.o := -Iobjects/programs/libeidolon
 $(build)/tests/saving_server: $(call objects_of,musl,tests/programs/saving_server.c) $(musl_libraries)
 	$(call say,LD,'$@')
 	$(quiet)musl-gcc -static -s $^ -o $@

@@ -1,4 +1,4 @@
-"""Mutated requests against objects/rpc, in this process. EIDOLON_FUZZ_RUNS sets their number."""
+"""Mutated requests against objects/python/rpc, in this process. EIDOLON_FUZZ_RUNS sets their number."""
 
 import dataclasses
 import datetime
@@ -80,7 +80,7 @@ def random_line(choose, tokens):
 class Decoder(unittest.TestCase):
     def test_every_line_gets_a_valid_reply_without_anything_private(self):
         package = types.ModuleType("_rpc")
-        package.__path__ = [str(Path(__file__).resolve().parents[2] / "objects/rpc")]
+        package.__path__ = [str(Path(__file__).resolve().parents[2] / "objects/python/rpc")]
         self.enterContext(mock.patch.dict(sys.modules, _rpc=package))
         requests = importlib.import_module("_rpc.requests")
         references = requests.references

@@ -1,4 +1,4 @@
-"""The desktop shows objects that other processes serve (objects/desktop/served.py)."""
+"""The desktop shows objects that other processes serve (objects/python/desktop/served.py)."""
 
 import json
 

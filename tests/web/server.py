@@ -3,8 +3,8 @@
 
     tests/web/server.py [PORT]        then open the address that it prints
 
-Serves objects/desktop/page as it stands, so a reload shows what you changed, with the logic that
-the world runs (objects/desktop) on a `root` of plain objects
+Serves objects/python/desktop/page as it stands, so a reload shows what you changed, with the logic that
+the world runs (objects/python/desktop) on a `root` of plain objects
 (stand_in.py).
 
 Control is by /development/WORD: `kill` (the host dies), `mend` (all nodes are back), `cut` (all
@@ -24,7 +24,7 @@ from stand_in import TOP, World
 
 TYPES = {"html": "text/html; charset=utf-8", "js": "text/javascript", "css": "text/css",
          "svg": "image/svg+xml"}
-PAGE = os.path.join(TOP, "objects", "desktop", "page")
+PAGE = os.path.join(TOP, "objects", "python", "desktop", "page")
 BUILT = os.path.join(os.environ.get("BUILD", os.path.join(TOP, "build")), "page")
 QUEUE_BYTES_MAX = 1 << 16
 CLOSE_S = 2

@@ -19,7 +19,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 
 
 class File:
-    """A text or bytes as folders keep them (objects/root/_kept.py)."""
+    """A text or bytes as folders keep them (objects/python/root/_kept.py)."""
 
     def __init__(self, value):
         self.text = isinstance(value, str)
@@ -214,7 +214,7 @@ class Output:
 
 
 class Browser:
-    """The seam of objects/desktop. `deliver(client, text)` sends a
+    """The seam of objects/python/desktop. `deliver(client, text)` sends a
     frame."""
 
     def __init__(self, world, deliver):
@@ -369,7 +369,7 @@ class World:
             del sys.modules[name]  # of an earlier world
         # Below a package of its own, because the name `control` belongs to steering.py.
         package = types.ModuleType("world_modules")
-        package.__path__ = [os.path.join(TOP, "objects")]
+        package.__path__ = [os.path.join(TOP, "objects", "python")]
         sys.stdout = Output(self, sys.stdout)
         sys.modules["world_modules"] = package
         steering.install()

@@ -8,7 +8,7 @@ from chromium import Browser, find_browser
 from sets import slow
 from stand_in import TOP
 
-PAGE = os.path.join(TOP, "objects", "desktop", "page")
+PAGE = os.path.join(TOP, "objects", "python", "desktop", "page")
 
 
 @slow

@@ -4,7 +4,7 @@ import json
 
 from world import WorldTest
 
-# What the server for browsers offers (objects/desktop): one browser, and
+# What the server for browsers offers (objects/python/desktop): one browser, and
 # what it is sent in a list.
 BROWSER = """
 import desktop.requests, json

@@ -61,7 +61,7 @@ static enum outcome carry_from_copy(const struct item_transfer *transfer)
     return is_left ? carry_files(transfer) : OUTCOME_OK;
 }
 
-/* Is its first name one of SYSTEM in objects/root/nodes.py, which `root` does not show? */
+/* Is its first name one of SYSTEM in objects/python/root/nodes.py, which `root` does not show? */
 static bool is_of_system(const char *path)
 {
     char name[16];

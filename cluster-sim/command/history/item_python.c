@@ -1,5 +1,5 @@
 /* Copies an item of a CPython world from a restore point, through an unnamed file.
- * objects/root/past.py does the work in both worlds, and defines the format. */
+ * objects/python/root/past.py does the work in both worlds, and defines the format. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 
-/* In both worlds, which know it by this name (objects/root/tree.py). Commands take turns by
+/* In both worlds, which know it by this name (objects/python/root/tree.py). Commands take turns by
  * copy_open. One from another directory is not held off, so `coming` has a key: a command whose
  * Coming has been replaced fails, and does not use the other's. */
 #define SESSION "eidolon-get"

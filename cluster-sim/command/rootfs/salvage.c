@@ -22,7 +22,7 @@ enum {
     MARK_DEVICE = 0xe1d0,
 };
 
-/* This and MARK_DEVICE are those of objects/root/nodes.py. */
+/* This and MARK_DEVICE are those of objects/python/root/nodes.py. */
 #define ALL_MARKED "/usr/lib/eidolon/all-marked"
 #define HANGS_NS 2000000000ull
 

@@ -1,4 +1,4 @@
-/* Sockets that stand for objects of the world's Python (objects/root/calls.py).
+/* Sockets that stand for objects of the world's Python (objects/python/root/calls.py).
  *
  * No socket is bound to them. A connection to any of them arrives at the one listener of
  * OBJECTS_LISTENER, after the usual permission check. The accepted socket's abstract name says what

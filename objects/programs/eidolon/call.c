@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "objects/libeidolon/limits.h"
 #include "objects/programs/eidolon/command.h"
 #include "objects/programs/eidolon/values.h"
+#include "objects/programs/libeidolon/limits.h"
 
 #define TIMEOUT_SECONDS_MAX 86400
 

@@ -3,7 +3,7 @@
 #ifndef OBJECTS_PROGRAMS_EIDOLON_COMMAND_H
 #define OBJECTS_PROGRAMS_EIDOLON_COMMAND_H
 
-#include "objects/libeidolon/eidolon.h"
+#include "objects/programs/libeidolon/eidolon.h"
 
 /* As on the workstation. */
 enum { COMMAND_FAILED = 1, COMMAND_USAGE = 2, COMMAND_TIMED_OUT = 5 };

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdint.h>
 
-#include "objects/libeidolon/encode.h"
-#include "objects/libeidolon/limits.h"
+#include "objects/programs/libeidolon/encode.h"
+#include "objects/programs/libeidolon/limits.h"
 
 #define TAG_START "{\"$int\":\""
 #define TAG_END "\"}"

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_PROGRAMS_EIDOLON_VALUES_H
 #define OBJECTS_PROGRAMS_EIDOLON_VALUES_H
 
-#include "objects/libeidolon/eidolon.h"
+#include "objects/programs/libeidolon/eidolon.h"
 
 /* NULL on failure. */
 json_t *value_parse(const char *text, json_error_t *reason);

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/libeidolon/client.h"
+#include "objects/programs/libeidolon/client.h"
 
 enum { KEPT_MAX = 256, TEST_SECONDS_MAX = 120 };
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "objects/libeidolon/eidolon.h"
+#include "objects/programs/libeidolon/eidolon.h"
 
 #define SERVER_TEST(name) cmocka_unit_test_setup_teardown(name, servers_set_up, servers_tear_down)
 #define GUEST 54321

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/libeidolon/client.h"
-#include "objects/libeidolon/limits.h"
-#include "objects/libeidolon/sockets.h"
+#include "objects/programs/libeidolon/client.h"
+#include "objects/programs/libeidolon/limits.h"
+#include "objects/programs/libeidolon/sockets.h"
 #include "tests/unit/objects/object_servers.h"
 
 #define TEST(name) static void name(void **state __attribute__((unused)))

@@ -25,7 +25,7 @@
 enum {
     FIRST_LINE_BYTES = sizeof FIRST_LINE - 1,
     DIGEST_BYTES = crypto_hash_sha256_BYTES,
-    PIECE_BYTES = 96 << 10, /* as in objects/root/past.py */
+    PIECE_BYTES = 96 << 10, /* as in objects/python/root/past.py */
 };
 
 struct job {

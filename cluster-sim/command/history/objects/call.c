@@ -7,7 +7,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/history/objects/world_command.h"
 #include "include/check.h"
-#include "objects/libeidolon/limits.h"
+#include "objects/programs/libeidolon/limits.h"
 
 #define HELP_OBJECT "OBJECT is a path in the world, a token, or the JSON of a reference."
 

@@ -1,0 +1,489 @@
+"""What a browser may ask. A request is {id, op, ...}; its answer {id, value} or {id, error}, with a
+sentence for the user. objects/python/desktop/README.md lists them all."""
+
+from __future__ import annotations
+
+from __future__ import annotations
+
+import _thread
+import contextlib
+import json
+import time
+
+import eidolon
+
+from . import example, layout, plant, system, texts
+from .files import file_of, is_text, state
+from .limits import (
+    ARGUMENTS_MAX,
+    CALLS_MAX,
+    CLIENTS_MAX,
+    EVENTS_MAX,
+    PAUSE_MS,
+    PAUSE_SHARE,
+    PIECE_PLAIN_BYTES_MAX,
+    SCREENS_MAX,
+    WAITED_MS_MAX,
+)
+from .plots import Plots, now_ms
+from .served import Servers
+from .shown import contents_of, cut, kind_of, plain, show
+from .things import GONE, Refused, Things, check_name, check_path
+from .watching import Watching
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+_EMPTY: dict[Any, Any] = {"text": "", "program": "", "number": 0, "list": [], "dict": {}}
+
+
+class Desktop:
+    def __init__(self, browser: Any, root: Any, folder: Any) -> None:
+        self.browser = browser
+        self.things = Things(root, folder)
+        self.servers = self.things.servers = Servers(browser)
+        self.watching = Watching(browser.send, self._look)
+        self.plots = Plots()
+        self.trends = plant.Trends()
+        self.uploads: dict[int, texts.Uploads] = {}  # and who is here
+        self.answers: dict[int, list] = {}  # that a browser did not take yet
+        self.programs: dict[str, Any] = {}  # sessions to the paths of what runs in them
+        self.editors = texts.Editors()
+        self.readings: dict[tuple, texts.Reading] = {}  # by browser and editor
+        self.calls, self.began_ms = 0, now_ms()
+        self.node, self.resumed = eidolon.node(), browser.resumed()[0]
+        self.restored = eidolon.restored()
+        self.moving: Any = None  # the node that a user chose
+        self.events: list[Any] = []
+
+    def take(self, client: int, text: Any) -> Any:
+        """What `receive` gave. Returns for how long not to be woken by programs, in ms; None: for
+        ever, as nobody looks."""
+        started = time.monotonic()
+        if client and text == "":
+            self.uploads[client], self.answers[client] = texts.Uploads(), []
+        elif client and text is None:
+            self.watching.gone(client)
+            self.uploads.pop(client, None)
+            self.answers.pop(client, None)
+            for key in [key for key in self.readings if key[0] == client]:
+                del self.readings[key]
+        elif client and text is True:
+            self._ready(client)
+        elif client:
+            self._request(client, text)
+            return PAUSE_MS
+        else:
+            self.look()
+        if not self.uploads and not self._plotted():
+            return None
+        return max(PAUSE_MS, int((time.monotonic() - started) * 1000 * PAUSE_SHARE))
+
+    # --- Looking ------------------------------------------------------------------------------
+
+    def _plotted(self) -> list:
+        pairs = layout.windows(self.things)
+        return [(name, window) for name, window in pairs if window.get("kind") == "plot"]
+
+    def look(self) -> None:
+        """Programs have run: tell what they changed."""
+        if not self.servers.begin_refresh():
+            return
+        self._notice_moves()
+        plotted = self._plotted()
+        self.plots.keep([name for name, window in plotted])
+        for name, window in plotted:
+            try:
+                self.plots.add(name, self.things.find(window.get("path")))
+            except Exception:
+                pass  # it is gone, or raises: there is no point then
+        self.watching.refresh_all()
+        self.servers.end_refresh()
+
+    def _notice_moves(self) -> None:
+        count, stood_ms = self.browser.resumed()
+        if count == self.resumed and eidolon.restored() == self.restored:
+            return
+        self.resumed, before, self.node = count, self.node, eidolon.node()
+        event = {"at": now_ms(), "from": before, "to": self.node, "ms": stood_ms}
+        event["asked"], event["waited"] = self.moving == self.node, 0
+        if eidolon.restored() != self.restored:
+            self.restored = eidolon.restored()
+            event["back"] = int(self.restored * 1000)
+        self.moving = None
+        self.events = (self.events + [event])[-EVENTS_MAX:]
+
+    def _look(self, path: Any) -> tuple:
+        """(head, items, text's state) of what is watched."""
+        if isinstance(path, str):
+            return None, dict(self._topic(path)), None
+        try:
+            value = self.things.find(path)
+            name = path[-1] if path else ""
+            kind = kind_of(self.things, name, value)
+            items = contents_of(self.things, kind, value)
+            return show(self.things, name, value), items, state(value) if is_text(value) else None
+        except Refused:
+            return ["gone", "", 0, ""], {}, None
+        except Exception as error:
+            return ["object", "<%s>" % type(error).__name__, 0, ""], {}, None
+
+    def _topic(self, name: str) -> Any:
+        """What has no place below `root`: pairs of keys and values."""
+        if name == "@windows":
+            return layout.windows(self.things)
+        if name == "@places":
+            return layout.places(self.things)
+        if name == "@cluster":
+            facts = [("node", eidolon.node()), ("events", [dict(event) for event in self.events])]
+            return facts + [(node["node"], node) for node in eidolon.nodes()]
+        if name == "@sessions":
+            return self._sessions()
+        if name == "@failures":
+            told = [f for f in self.browser.failures() if "\nKeyboardInterrupt" not in f[3]]
+            if refusal := self.things.refusal():
+                told.append(("main", 0, self.began_ms, refusal))
+            return [("%s/%s/%s" % f[:3], [f[0], f[2], cut(f[3], 1000)]) for f in told]
+        if name == "@undo":
+            steps = self.things.undone
+            return [("what", steps[-1][0])] if steps else []
+        if name == "@control":
+            return plant.show(self.browser)
+        if name == "@system":
+            return system.folders(self.browser, self.things)
+        if name == "@programs":
+            return system.programs(self.browser)
+        if name.startswith("@trend/"):
+            return self.trends.show(self.browser, name[7:])
+        if name.startswith("@plot/"):
+            return self.plots.points.get(name[6:], {})
+        raise Refused("There is no %s." % cut(name))
+
+    def _sessions(self) -> list:
+        """A program runs, too, while threads or tasks that it left behind do."""
+        # First: a program that ends while we look has left its tasks and threads by then.
+        sessions = self.browser.sessions()
+        steering, threads = plant.steering(self.browser), self._threads()
+        pairs = []
+        for name, busy, _ in sessions:
+            steers = name in steering
+            runs = busy or steers or name in threads
+            pairs.append((name, [runs, self.programs.get(name), steers]))
+        names = [name for name, _ in pairs]
+        self.programs = {s: path for s, path in self.programs.items() if s in names}
+        return pairs
+
+    def _threads(self) -> list:
+        """The sessions that have threads beside their prompts. Those of `control` serve clients
+        of a plant, and wait for tasks to run again."""
+        waiting = [session for session, _ in self.browser.loaded("control")]
+        threads = [t["session"] for t in eidolon.threads() if t["kind"] == "thread"]
+        return [session for session in threads if session not in waiting]
+
+    # --- Requests -----------------------------------------------------------------------------
+
+    def _ready(self, client: int) -> None:
+        waiting = self.answers.get(client)
+        while waiting:
+            if not self.browser.send(client, waiting[0]):
+                return
+            waiting.pop(0)
+        self.watching.ready(client)
+
+    def _answer(self, client: int, number: Any, **answer: Any) -> None:
+        """Waits here while the browser takes nothing: it asks no more then, as the server reads no
+        further."""
+        if client in self.answers:
+            text = json.dumps(dict(answer, id=number))
+            if self.answers[client] or not self.browser.send(client, text):
+                self.answers[client].append(text)
+
+    def _request(self, client: int, text: str) -> None:
+        number = None
+        try:
+            request = json.loads(text)
+            if not isinstance(request, dict):
+                raise ValueError("no request")
+            number = request.get("id")
+            operation = getattr(self, "op_" + str(request.get("op")), None)
+            if operation is None:
+                raise Refused("This world does not support that: it is older than the page.")
+            value = operation(client, request)
+            if value is not _LATER:
+                self._answer(client, number, value=value)
+        except Refused as refusal:
+            self._answer(client, number, error=str(refusal))
+        except MemoryError:
+            self._answer(client, number, error=self._make_room())
+        except Exception as error:
+            told = "%s: %s" % (type(error).__name__, error)
+            self._answer(client, number, error="That did not work. " + cut(told, 300))
+
+    def _make_room(self) -> str:
+        """Memory is short: what undo keeps goes. Returns what the user is told."""
+        if not self.things.undone:
+            return "The world is full. Delete something large first."
+        self.things.undone.clear()
+        self._refresh_topic("@undo")
+        return (
+            "There was no memory left for that. What was deleted is gone for good now, which makes "
+            "room. Try again."
+        )
+
+    def op_hello(self, client: int, request: dict) -> Any:
+        self._notice_moves()  # one that comes back after a rewind is to hear of it first
+        facts = {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
+        screens = self.browser.screens()[:SCREENS_MAX] if system.is_there(self.browser) else []
+        return dict(facts, system=system.is_there(self.browser), screens=screens)
+
+    def op_watch(self, client: int, request: dict) -> None:
+        path = request.get("path")
+        if not isinstance(path, str):
+            check_path(path)
+        self.watching.begin(client, path)
+        if self.servers.watched and not isinstance(path, str):
+            with contextlib.suppress(Exception):  # its window shows that it is gone, or raises
+                self.servers.retry(self.things.find(path))
+
+    def op_unwatch(self, client: int, request: dict) -> None:
+        self.watching.end(client, request.get("path"))
+
+    def op_read(self, client: int, request: dict) -> Any:
+        path = check_path(request.get("path"))
+        start, most = request.get("from", 0), request.get("most", PIECE_PLAIN_BYTES_MAX)
+        editor = request.get("editor")
+        reading = self.readings.get((client, str(editor)))
+        if reading is None or start == 0 or editor is None:
+            watched = self.watching.watched.get(json.dumps(path))
+            if watched:
+                self.watching.refresh(watched)
+            reading = texts.Reading(self.things.find(path), watched.rev if watched else 0)
+        piece = reading.read(start, most)
+        self.readings.pop((client, str(editor)), None)
+        if editor is not None and reading.left > 0:
+            self.readings[client, str(editor)] = reading
+        piece["rev"], piece["step"] = reading.rev, self.editors.last(editor)
+        return piece
+
+    def op_edit(self, client: int, request: dict) -> Any:
+        """Refused with `changed` when the text is not the one that the page knows."""
+        path = check_path(request.get("path"))
+        watched = self.watching.watched.get(json.dumps(path))
+        if watched is None:
+            raise Refused("A text must be watched before it is edited.")
+        self.watching.refresh(watched)
+        if watched.rev != request.get("rev"):
+            return {"changed": True, "rev": watched.rev}
+        holder, old = self.things.find(path[:-1]), self.things.find(path)
+        if not is_text(old):
+            raise Refused("That is no longer a text.")
+        self.things.check_local(path)
+        text = file_of(old)
+        edit = [request.get("at"), request.get("remove"), request.get("text")]
+        texts.edit(text, *edit)
+        if text is not old:
+            self.things.store(holder, path[-1], text)
+        self.editors.note(request.get("editor"), request.get("step"))
+        self.watching.refresh(watched, edit, client)
+        self.watching.touched(path)
+        return {"rev": watched.rev}
+
+    def op_set(self, client: int, request: dict) -> Any:
+        path, value = check_path(request.get("path")), request.get("value")
+        if not path:
+            raise Refused("Invalid path.")
+        holder, old = self.things.find(path[:-1]), self.things.find(path)
+        if isinstance(old, float) and type(value) is int:
+            value = float(value)
+        if served := self.servers.find(holder):
+            return self._call_beside(client, request, served.method("rpc.set"), [path[-1], value])
+        self.things.check_local(path)
+        if isinstance(old, tuple) or self.things.is_folder(old):
+            raise Refused("That cannot be changed as a whole.")
+        if self.things.is_folder(holder):
+            self.things.change("change of %s" % path[-1], [(holder, path[-1], value)])
+        else:
+            self.things.store(holder, path[-1], value)
+        self._changed(path)
+
+    def op_call(self, client: int, request: dict) -> Any:
+        """In a thread of its own, as it may take for ever; its answer comes when it has ended."""
+        function = self.things.find(request.get("path"))
+        arguments = request.get("arguments", [])
+        if not callable(function):
+            raise Refused("That cannot be called.")
+        if not isinstance(arguments, list) or len(arguments) > ARGUMENTS_MAX:
+            raise Refused("Invalid arguments.")
+        return self._call_beside(client, request, function, arguments)
+
+    def _call_beside(self, client: int, request: dict, function: Any, arguments: list) -> Any:
+        if self.calls >= CALLS_MAX:
+            raise Refused("%d calls are still running. Wait for one to end." % self.calls)
+        self.calls += 1
+        _thread.start_new_thread(self._call, (client, request.get("id"), function, arguments))
+        return _LATER
+
+    def _call(self, client: int, number: Any, function: Any, arguments: list) -> None:
+        try:
+            self._answer(client, number, value=plain(function(*arguments)))
+        except BaseException as error:
+            told = "%s: %s" % (type(error).__name__, error)
+            self._answer(client, number, error=cut(told, 1000))
+        finally:
+            self.calls -= 1
+
+    # --- Contents -----------------------------------------------------------------------------
+
+    def _changed(self, path: list) -> None:
+        self.watching.touched(path)
+        self._refresh_topic("@undo")
+        self._refresh_topic("@places")
+
+    def _refresh_topic(self, topic: str) -> None:
+        watched = self.watching.watched.get(json.dumps(topic))
+        if watched:
+            self.watching.refresh(watched)
+
+    def op_new(self, client: int, request: dict) -> str:
+        """Something empty of a kind; the name that it got."""
+        into, kind = self.things.find_folder(request.get("path")), request.get("kind")
+        if kind == "folder":
+            value = self.things.folder()
+        elif kind in _EMPTY:
+            value = type(_EMPTY[kind])()
+        else:
+            raise Refused("That kind of object cannot be created here.")
+        name = self.things.free_name(into, check_name(request.get("name")))
+        self.things.change("creation of %s" % name, [(into, name, value)])
+        self._changed(request["path"] + [name])
+        return name
+
+    def op_move(self, client: int, request: dict) -> str:
+        path, into = check_path(request.get("path")), check_path(request.get("to"))
+        name = self.things.move(path, into, request.get("name", path[-1] if path else ""))
+        layout.follow(self.things, path, into + [name])
+        self._refresh_topic("@windows")
+        self._refresh_topic("@places")  # before the new name is told: its icon does not jump
+        self._changed(path)
+        self._changed(into + [name])
+        return name
+
+    def op_copy(self, client: int, request: dict) -> str:
+        into = check_path(request.get("to"))
+        name = self.things.copy(check_path(request.get("path")), into)
+        self._changed(into + [name])
+        return name
+
+    def op_delete(self, client: int, request: dict) -> None:
+        self.things.delete(request.get("paths"))
+        for path in request["paths"]:
+            self._changed(path)
+
+    def op_undo(self, client: int, request: dict) -> str:
+        what, moved = self.things.undo()
+        if moved:
+            layout.follow(self.things, moved[1], moved[0])
+        self.watching.refresh_all()
+        return what
+
+    def op_upload(self, client: int, request: dict) -> Any:
+        """A piece of a file; with the last one it is there, under the name that is answered."""
+        into = self.things.find_folder(request.get("path"))
+        name, last = check_name(request.get("name")), bool(request.get("last"))
+        if "size" in request:
+            texts.check_room(name, request["size"])
+        whole = self.uploads[client].add(request.get("upload"), request.get("data"), last)
+        if whole is None:
+            return None
+        name = self.things.free_name(into, name)
+        self.things.change("upload of %s" % name, [(into, name, whole)])
+        self._changed(request["path"] + [name])
+        return name
+
+    def op_example(self, client: int, request: dict) -> Any:
+        path = example.make(self.things, request.get("name"))
+        self._changed(path[:1])
+        return path
+
+    # --- The desktop itself -------------------------------------------------------------------
+
+    def op_window(self, client: int, request: dict) -> str:
+        name = layout.set_window(self.things, request.get("window"), request.get("value"))
+        self._refresh_topic("@windows")
+        return name
+
+    def op_place(self, client: int, request: dict) -> None:
+        layout.set_places(self.things, request.get("places"))
+        self._changed([])
+
+    # --- Programs and the cluster -------------------------------------------------------------
+
+    def op_run(self, client: int, request: dict) -> str:
+        """Starts a text as a program; the session that shows what it prints."""
+        path = check_path(request.get("path"))
+        if not is_text(self.things.find(path)):
+            raise Refused("Only a text can be run.")
+        try:
+            session = plant.session_of(self.browser, self.programs, path)
+            session = self.browser.run("/" + "/".join(str(name) for name in path), session)
+        except OSError as error:
+            raise Refused(str(error.args[-1]))
+        self.programs[session] = path
+        self.watching.refresh_all()
+        return session
+
+    def op_stop(self, client: int, request: dict) -> None:
+        """Tasks end with their safe values, and what serves their plant goes on."""
+        session = request.get("session")
+        steers = session in plant.steering(self.browser)
+        if steers:
+            plant.act(self.browser, {"do": "stop", "session": session})
+        busy = [name for name, is_busy, _ in self.browser.sessions() if is_busy]
+        for thread in eidolon.threads():
+            ends = session in busy if thread["kind"] == "prompt" else not steers
+            if thread["session"] == session and ends:
+                eidolon.end(thread["thread"])
+        self._refresh_topic("@sessions")
+
+    def op_shell(self, client: int, request: dict) -> str:
+        return system.begin_shell(self.browser)
+
+    def op_end(self, client: int, request: dict) -> Any:
+        """A process is sent its signal; a session has ended when the answer comes."""
+        if "session" not in request:
+            by_force = request.get("force") is True
+            return system.end_process(self.browser, request.get("process"), by_force)
+        return self._call_beside(client, request, eidolon.stop, [request["session"]])
+
+    def op_control(self, client: int, request: dict) -> None:
+        plant.act(self.browser, request)
+        self._refresh_topic("@control")
+        self._refresh_topic("@sessions")
+
+    def op_waited(self, client: int, request: dict) -> None:
+        """For so long this browser waited when the world went on elsewhere: the longest counts."""
+        at, waited = request.get("at"), request.get("ms")
+        if not isinstance(waited, int) or not 0 <= waited <= WAITED_MS_MAX:
+            raise Refused("Invalid time.")
+        for event in self.events:
+            if event["at"] == at:
+                event["waited"] = max(event["waited"], waited)
+        self._refresh_topic("@cluster")
+
+    def op_moments(self, client: int, request: dict) -> Any:
+        """Asked for and not watched: a new one does not wake the world."""
+        return eidolon.moments()
+
+    def op_node(self, client: int, request: dict) -> Any:
+        """Moves the world to a node; answers from there."""
+        node = request.get("node")
+        if node == eidolon.node():
+            return None
+        self.moving = node
+        _thread.start_new_thread(self._call, (client, request.get("id"), eidolon.move, [node]))
+        self.calls += 1
+        return _LATER
+
+
+_LATER = GONE  # the answer comes from a thread
