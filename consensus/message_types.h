@@ -12,30 +12,30 @@ enum {
     NODE_MESSAGE_RESUMED = 64,  /* lane 0: the sender has resumed the world; tells a planned move's source that it has ended */
     /* lane 0, to the leader: a struct node_contradiction (replicate/node/node_agreement.h). */
     NODE_MESSAGE_CONTRADICTION = 65,
-    /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/node_probe.c); a body is only there to be carried. */
+    /* lane 0: a number (8 bytes) that the receiver sends back, unless it is 0 (replicate/node/health/node_probe.c); a body is only there to be carried. */
     NODE_MESSAGE_PROBE = 67,
     NODE_MESSAGE_PROBE_ANSWER = 68,
     /* lane 0: what the sender's disk takes (replicate/node/disk/health.c). */
     NODE_MESSAGE_DISK_HEALTH = 69,
-    /* lane 0: a struct clock_note (replicate/world/clocks.h). */
+    /* lane 0: a struct clock_note (replicate/world/clock/clocks.h). */
     NODE_MESSAGE_CLOCK = 70,
-    /* lane 0: a struct keeper_report (replicate/node/keeper/keeper.h). */
+    /* lane 0: a struct keeper_report (replicate/node/restore_points/keeper.h). */
     NODE_MESSAGE_MOMENTS = 71,
     /* lane 1: the request for a damaged page, and its answer
-     * (replicate/node/repair.h); the pages that the leader's world keeps reading. */
+     * (replicate/node/health/repair.h); the pages that the leader's world keeps reading. */
     NODE_MESSAGE_REPAIR = 72,
     NODE_MESSAGE_REPAIR_ANSWER = 73,
     NODE_MESSAGE_WARM = 74,
     /* lane 0: struct digest_message (replicate/node/node_agreement.h). */
     NODE_MESSAGE_DIGEST = 75,
-    /* lane 0: a struct unseen_frame (replicate/world/world_frames.h). */
+    /* lane 0: a struct unseen_frame (replicate/world/gate/world_frames.h). */
     NODE_MESSAGE_FRAME = 76,
     /* lane 0: the sender's processor (replicate/node/node_features.h). */
     NODE_MESSAGE_FEATURES = 80,
-    /* lane 0: a struct link_report (replicate/node/node_links.h). */
+    /* lane 0: a struct link_report (replicate/node/health/node_links.h). */
     NODE_MESSAGE_LINK_REPORT = 84,
     NODE_MESSAGE_LINK_ECHO = 85,
-    /* lane 0: a time, 8 bytes (replicate/node/node_outage.h). */
+    /* lane 0: a time, 8 bytes (replicate/node/clock/node_outage.h). */
     NODE_MESSAGE_AVAILABLE = 90,
     /* both lanes: the sender's roster (replicate/node/roster/roster.h). */
     NODE_MESSAGE_ROSTER = 96,

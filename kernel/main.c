@@ -42,7 +42,7 @@
 #include "kernel/world_memory.h"
 #include "replicate/agent/kernel_slot.h"
 #include "replicate/node/node.h"
-#include "replicate/node/node_conditions.h"
+#include "replicate/node/health/node_conditions.h"
 #include "replicate/node/node_features.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */

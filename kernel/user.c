@@ -11,7 +11,7 @@
 #include "kernel/isolation.h"
 #include "kernel/trap.h"
 #include "replicate/node/node.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 
 static_assert(sizeof(struct user_registers) == WORLD_REGISTERS_BYTES, "the block of the world record");
 static_assert(offsetof(struct user_registers, cpu_features) == WORLD_REGISTERS_FEATURES_OFFSET, "the node writes it");

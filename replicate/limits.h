@@ -14,7 +14,7 @@
 enum {
     REPLICATE_PAGE_BYTES = 4096,
     REPLICATE_LINE_BYTES = 64, /* of a processor's cache; a page has 64 */
-    /* Pages that an epoch may change unless it grows (replicate/world/epoch_size.h). Every node
+    /* Pages that an epoch may change unless it grows (replicate/world/epoch/epoch_size.h). Every node
      * applies so many, in one step. */
     DIRTY_PAGES_MAX = 1024,
     /* A large epoch fits the smallest node's pool. A wide one needs 16 MiB more of buffers, which
@@ -58,7 +58,7 @@ enum {
     /* ... of a world of programs, whose epochs have many: each turn between two steps costs an
      * interrupt, and the emulator's translations. */
     CAPTURE_STEP_PAGES_PROGRAMS = 256,
-    /* Work on other cores (replicate/world/lookahead.h). A job has a delta part or so many pages,
+    /* Work on other cores (replicate/world/image/lookahead.h). A job has a delta part or so many pages,
      * which take about 0.2 ms under emulation. */
     LOOKAHEAD_PAGES = 16,
     LOOKAHEAD_JOBS = 8,

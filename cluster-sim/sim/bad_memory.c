@@ -4,7 +4,7 @@
 
 #include "cluster-sim/sim/script.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 
 enum { ROUNDS = 4, WAIT_MS = 60000, DOWN_MS = 5000, LOST_BITS_MAX = 100 };
 

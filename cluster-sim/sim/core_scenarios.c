@@ -5,7 +5,7 @@
 #include "cluster-sim/sim/script.h"
 #include "replicate/node/node_cores.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 #include "replicate/world/world_internal.h"
 
 enum { FEW_PAGES = 40, PAGED_PAGES = 100, STALL_MS = 800 };

@@ -12,7 +12,7 @@
 #include "include/abi/abi.h"
 #include "include/check.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 
 enum { RETURN_RETRY_MS = 100 };
 

@@ -5,7 +5,7 @@
 #include "kernel/paging.h"
 #include "kernel/trap.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 
 static bool is_dirty(const struct sim_node *node, uint32_t page)
 {

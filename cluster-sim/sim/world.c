@@ -10,7 +10,7 @@
 #include "include/check.h"
 #include "include/disk/hash64.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 
 enum { WORK_PAGES = 100, HEAVY_WORK_PAGES = 500, WHOLE_PAGES_MIN = 40, WHOLE_PAGES_MAX = 200, HEAVY_WHOLE_PAGES_MAX = 1400, STEPS_PER_RUN = 200, FRAME_BYTES = sizeof(struct sim_frame) };
 

@@ -5,7 +5,7 @@
  * the wire: it must never change without a new version. About 0.65 us for a page under software emulation.
  *
  * A word that equals K1 or K3, or has all bits of one inverted, hides what stands before it. So where
- * others choose the bytes another hash is needed besides: for pages replicate/world/page_check.h. */
+ * others choose the bytes another hash is needed besides: for pages replicate/world/image/page_check.h. */
 #ifndef EIDOLON_HASH64_H
 #define EIDOLON_HASH64_H
 

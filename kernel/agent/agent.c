@@ -15,7 +15,7 @@
 #include "kernel/memory.h"
 #include "kernel/user.h"
 #include "replicate/agent/agent.h"
-#include "replicate/node/node_time.h"
+#include "replicate/node/clock/node_time.h"
 
 static struct builtin_agent *agent;
 static struct owner_server *server;

@@ -22,7 +22,7 @@
 #include "replicate/catchup/catchup_pace.h"
 #include "replicate/store/store.h"
 #include "replicate/store/store_restore_points.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/image.h"
 
 struct catchup;
 

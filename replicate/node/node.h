@@ -61,7 +61,7 @@ bool node_world_has_outage(const struct node *node);
  * may be called between the two. */
 bool node_dry_run_begin(struct node *node);
 void node_dry_run_end(struct node *node);
-/* The saved registers: WORLD_REGISTERS_BYTES (replicate/world/world_record.h), 64-byte aligned. The kernel saves into and loads from it, and sanitises what
+/* The saved registers: WORLD_REGISTERS_BYTES (replicate/world/image/world_record.h), 64-byte aligned. The kernel saves into and loads from it, and sanitises what
  * it loads. Their layout is the kernel's: machine_registers_init (include/machine.h) makes those of a birth. */
 uint8_t *node_world_registers(struct node *node);
 /* A ring-3 page fault at an address inside [ABI_WORLD_BASE, + memory). Afterwards the world is run again if runnable (the access is repeated): the

@@ -4,7 +4,7 @@
 #include "include/event.h"
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/epoch_size.h"
+#include "replicate/world/epoch/epoch_size.h"
 
 #define NS_PER_MS 1000000ull
 

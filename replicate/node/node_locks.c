@@ -1,7 +1,7 @@
 #include "replicate/node/node_locks.h"
 
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_locks.h"
+#include "replicate/world/image/image_locks.h"
 
 #define NS_PER_MS 1000000ull
 

@@ -8,7 +8,7 @@
 #include "include/release.h"
 #include "replicate/decimal.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/image_locks.h"
+#include "replicate/world/image/image_locks.h"
 
 void node_say(const struct node_answer *answer, const char *format, ...)
 {

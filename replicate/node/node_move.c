@@ -6,14 +6,14 @@
  *   TRANSFERRING --the library gave up--> APPROACHING: the world goes on meanwhile
  *   APPROACHING, DRAINING, TRANSFERRING --deadline--> FAILED: the world goes on here.
  *
- * Frames that the world has not seen follow it (replicate/world/world_frames.h). */
+ * Frames that the world has not seen follow it (replicate/world/gate/world_frames.h). */
 #include <stdio.h>
 
 #include "consensus/message_types.h"
 #include "include/abi/abi.h"
 #include "include/event.h"
 #include "replicate/node/node_internal.h"
-#include "replicate/world/world_frames.h"
+#include "replicate/world/gate/world_frames.h"
 
 static void fail(struct node *node, const char *reason)
 {

@@ -18,8 +18,8 @@
 #include "include/disk/format.h"
 #include "include/machine.h"
 #include "include/status.h"
-#include "replicate/world/image.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/world_record.h"
 
 struct store;
 

@@ -2,7 +2,7 @@
  * sealed is copied first (store_page_changing). */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 /* A radix sort. After its four passes the result is in `numbers` again. */
 static void sort(uint32_t *numbers, uint32_t *spare, uint32_t count)

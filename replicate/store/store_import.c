@@ -1,8 +1,8 @@
 /* An install whose pages are plain, and come in the caller's order. */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
-#include "replicate/world/delta.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/image/page_check.h"
 
 /* Continue the commit of a round. OK: pages can be added. EMPTY: the last round is durable. */
 static enum status advance(struct store *store)

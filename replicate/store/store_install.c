@@ -1,6 +1,6 @@
 /* Taking a checkpoint or a restore point from a peer, in rounds. */
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 enum status install_check(const struct store *store, const struct checkpoint *checkpoint)
 {

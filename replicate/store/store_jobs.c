@@ -1,7 +1,7 @@
 /* Jobs that check and encrypt a checkpoint's pages ahead of the loop. They work on copies: a
  * program could change a frame under a job, and change it back before the next capture. */
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 struct job_page {
     bool is_valid; /* otherwise it is left to the loop, which also reports damage */

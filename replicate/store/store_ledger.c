@@ -2,7 +2,7 @@
  * that it names, so blocks are read in ascending order and sealed in descending order. */
 #include "include/check.h"
 #include "replicate/store/store_private.h"
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 
 bool ledger_create(struct store *store)
 {

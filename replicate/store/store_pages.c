@@ -1,6 +1,6 @@
 /* Reading the pages of the base and of the pin. */
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 /* The sealed block of `page`. Those of `wanted` that follow it in the leaf and on the disk come too. */
 static enum status fetch(struct store *store, const union store_node *leaf, uint32_t page,

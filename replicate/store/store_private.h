@@ -41,7 +41,7 @@
 #include "replicate/store/store_inspect.h"
 #include "replicate/store/store_repair.h"
 #include "replicate/store/store_restore_points.h"
-#include "replicate/world/lookahead.h"
+#include "replicate/world/image/lookahead.h"
 
 enum store_phase {
     PHASE_IDLE,

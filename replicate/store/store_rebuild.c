@@ -15,7 +15,7 @@
 #include "include/check.h"
 #include "include/machine_log.h"
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 static bool is_running(const struct store *store)
 {

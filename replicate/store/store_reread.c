@@ -1,7 +1,7 @@
 /* Reading damaged blocks again. A network, a bus or a cable may fail a read of an intact one. */
 #include "replicate/store/store_private.h"
 #include "replicate/store/substitute.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 /* The first pauses grow fourfold, as each read of a bad sector may take the disk seconds. */
 void reread_schedule(const struct store *store, struct damaged_block *entry)

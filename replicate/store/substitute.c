@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 
 enum {
     REST_BYTES = DISK_BLOCK_BYTES - SUBSTITUTE_NODE_BYTES,

@@ -16,8 +16,8 @@
 
 #include "include/status.h"
 #include "replicate/limits.h"
+#include "replicate/world/image/world_record.h"
 #include "replicate/world/retention.h"
-#include "replicate/world/world_record.h"
 
 #define MOMENT_LIST_WORLD UINT32_MAX
 /* Begins the name of the restore point that holds the old world during a cold reboot. */

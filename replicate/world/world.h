@@ -20,10 +20,10 @@
 #include "include/histogram.h"
 #include "include/machine.h"
 #include "include/status.h"
-#include "replicate/world/clocks.h"
-#include "replicate/world/image.h"
+#include "replicate/world/clock/clocks.h"
+#include "replicate/world/image/image.h"
 #include "replicate/world/restore_point_list.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 
 struct world;
 
@@ -136,7 +136,7 @@ bool world_pipeline_empty(const struct world *world);
 /* Nothing is dirty either. */
 bool world_drained(const struct world *world);
 
-/* -- time (replicate/world/world_clock.h) -- */
+/* -- time (replicate/world/clock/world_clock.h) -- */
 struct world_time {
     uint64_t world_ns, wall_ns; /* 0: not known */
     uint64_t epoch;             /* the last that was committed where they were read */

@@ -3,16 +3,16 @@
 #define EIDOLON_REPLICATE_WORLD_INTERNAL_H
 
 #include "replicate/limits.h"
-#include "replicate/world/delta.h"
-#include "replicate/world/epoch_size.h"
-#include "replicate/world/gate.h"
-#include "replicate/world/lookahead.h"
-#include "replicate/world/shared_clock.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/epoch/epoch_size.h"
+#include "replicate/world/gate/gate.h"
+#include "replicate/world/image/lookahead.h"
+#include "replicate/world/clock/shared_clock.h"
 #include "replicate/world/world.h"
-#include "replicate/world/world_clock.h"
+#include "replicate/world/clock/world_clock.h"
 #include "replicate/world/world_cores.h"
 #include "replicate/world/world_keys.h"
-#include "replicate/world/world_outage.h"
+#include "replicate/world/clock/world_outage.h"
 #include "replicate/world/world_paging.h"
 #include "replicate/world/world_rules.h"
 

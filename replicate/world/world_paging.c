@@ -3,7 +3,7 @@
 #include "replicate/world/world_paging.h"
 
 #include "include/check.h"
-#include "replicate/world/image_locks.h"
+#include "replicate/world/image/image_locks.h"
 #include "replicate/world/world_internal.h"
 
 #define NS_PER_S 1000000000ull

@@ -12,7 +12,7 @@
 #include "include/abi/paging.h"
 #include "include/machine.h"
 #include "include/status.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 
 enum { WORLD_ENTROPY_BYTES_MAX = 256 }; /* of one ABI_CALL_ENTROPY */
 

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "replicate/limits.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 enum { ROUNDS = 200, PAGE_BYTES = REPLICATE_PAGE_BYTES };
 

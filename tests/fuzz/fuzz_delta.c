@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "include/abi/abi.h"
-#include "replicate/world/delta.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/image/image.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/fake_source.h"
 

@@ -7,7 +7,7 @@
 #include "include/abi/abi.h"
 #include "replicate/store/store_format.h"
 #include "replicate/store/store_repair.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/image.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/support/store_fill.h"
 

@@ -3,7 +3,7 @@
 
 #include "include/abi/abi.h"
 #include "include/machine.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 #include "tests/fuzz/support/fuzz.h"
 
 #define MEMORY_BYTES (16ull << 20)

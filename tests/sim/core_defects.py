@@ -3,8 +3,8 @@
 LENDING = "kernel/cores/lending.c"
 WORLD = "replicate/world/world_cores.c"
 NODE = "replicate/node/node_cores.c"
-LOOKAHEAD = "replicate/world/lookahead.c"
-CACHE = "replicate/world/image_cache.c"
+LOOKAHEAD = "replicate/world/image/lookahead.c"
+CACHE = "replicate/world/image/image_cache.c"
 SPACE = "kernel/space.c"
 
 # Without these assertions, only the simulator's model can notice a missing stop.

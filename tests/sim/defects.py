@@ -24,7 +24,7 @@ def patch(name, source, text, *scenarios):
 
 DEFECTS = [
     # -- the gate --
-    own("release_before_commit", "replicate/world/world_epoch.c",
+    own("release_before_commit", "replicate/world/epoch/world_epoch.c",
         "    unblock(world, flight->frozen_ns);\n",
         "    unblock(world, flight->frozen_ns);\n"
         "    gate_release_epoch(world->gate, epoch);\n", "one-way", "power"),
@@ -33,7 +33,7 @@ DEFECTS = [
     own("ring_state_outside_the_image", "replicate/world/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
         "gate_resume(world->gate, gate_transmit_released(world->gate), gate_console_released(world->gate));", "moves", "one-way"),
     own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
-    own("address_is_not_refreshed", "replicate/node/node_arp.c",
+    own("address_is_not_refreshed", "replicate/node/health/node_arp.c",
         "node->machine->world_address_announce(node->machine->context);", "", "placement"),
     own("move_drops_the_queue", "replicate/world/world.c",
         "    world->left_epoch = world->committed;\n",
@@ -46,9 +46,9 @@ DEFECTS = [
     own("cap_is_never_lifted", "consensus/timers.c", "2 * (beat_ms + repeated_ms)", "0 * repeated_ms",
         "long-stalls:3:20"),
     # -- faults of memory, and reads that fail --
-    own("shadow_is_not_verified", "replicate/world/image_capture.c",
+    own("shadow_is_not_verified", "replicate/world/image/image_capture.c",
         "image->is_damaged |= check != entry->check;", "(void)image, (void)check;", "bad-memory"),
-    own("hot_pages_are_not_sampled", "replicate/world/image_capture.c",
+    own("hot_pages_are_not_sampled", "replicate/world/image/image_capture.c",
         "distance < HOT_SAMPLE_PAGES", "distance > count", "bad-memory"),
     own("one_failed_read_is_a_loss", "replicate/store/store_reread.c",
         "uint32_t needed = STORE_REREADS;", "uint32_t needed = 0;", "bad-reads:1:1"),
@@ -60,7 +60,7 @@ DEFECTS = [
     # -- undo and resume --
     own("undo_forgotten", "replicate/world/world_cores.c",
         "    image_undo_closed(world->image);\n", "", "one-way"),
-    own("undo_oldest_first", "replicate/world/image_shadows.c", "old_page_at(image, --image->old_count));",
+    own("undo_oldest_first", "replicate/world/image/image_shadows.c", "old_page_at(image, --image->old_count));",
         "old_page_at(image, 0));\n        image->old_first++, image->old_count--;", "deposed", "one-way"),
     own("undo_open_epoch_forgotten", "replicate/world/world_cores.c",
         "    image_undo_open(world->image);\n", "", "deposed", "one-way"),
@@ -80,18 +80,18 @@ DEFECTS = [
     own("dirty_bit_of_a_dropped_mapping_lost", "kernel/space_writers.c",
         "writers->has_written = writers->has_old_record = true;", "writers->has_old_record = true;",
         "defects"),
-    own("changed_lines_not_copied_to_the_shadow", "replicate/world/image_shadows.c",
+    own("changed_lines_not_copied_to_the_shadow", "replicate/world/image/image_shadows.c",
         "        __builtin_memcpy(entry->shadow + at, entry->frame + at, REPLICATE_LINE_BYTES);\n",
         "", "defects"),
     # The simulator finds neither an unseen write of the kernel to a hot page, nor a world that runs
     # before its hot pages are captured. test_image does.
     own("checkpoint_of_half_a_delta", "replicate/node/node_checkpoint.c",
         "(image_is_torn(image) && !spills)", "false", "large-epochs:3:20"),
-    own("frozen_page_written", "replicate/world/image.c", "        image_capture_page(image, entry);",
+    own("frozen_page_written", "replicate/world/image/image.c", "        image_capture_page(image, entry);",
         "        image->frozen_left--;", "cores-full:3:4"),
-    own("shadow_not_renewed", "replicate/world/image_capture.c",
+    own("shadow_not_renewed", "replicate/world/image/image_capture.c",
         "        image_shadow_take(image, entry);\n", "", "defects"),
-    own("frozen_page_stays_writable", "replicate/world/image_capture.c", "} else if (entry->rights == PAGE_WRITE) {",
+    own("frozen_page_stays_writable", "replicate/world/image/image_capture.c", "} else if (entry->rights == PAGE_WRITE) {",
         "} else if (entry->rights == PAGE_WRITE && entry->number % 7 != 0) {", "calm", "busy"),
     # -- the log --
     own("log_flush_skipped", "consensus/log_write.c", "if (log->machine->block_submit(log->machine->context, &log->flush) == STATUS_OK) {\n            log->round = LOG_ROUND_FLUSHING;",
@@ -164,12 +164,12 @@ DEFECTS = [
     own("epoch_applied_before_its_last_entry", "replicate/node/node_apply.c", "return node->assembly_next == node->assembly_parts ?", "return true ?", "heavy"),
     own("epoch_committed_by_its_first_entry", "replicate/node/node_apply.c", "    } else if (entry->part + 1 == entry->parts) {", "    } else if (entry->part == 0) {", "heavy"),
     own("digest_not_compared", "replicate/world/world.c", "    return agrees ? STATUS_OK : STATUS_REFUSED;", "    return (void)agrees, STATUS_OK;", "flips"),
-    own("idle_world_makes_epochs", "replicate/world/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
+    own("idle_world_makes_epochs", "replicate/world/epoch/world_epoch.c", "    if (world->dirty_since_ns == 0) {\n        return UINT64_MAX;\n    }",
         "    if (world->dirty_since_ns == 0) {\n        return world->last_freeze_ns + 1000000000u;\n    }", "calm"),
     # -- moments --
-    own("rewound_image_not_filled", "replicate/node/keeper/apply.c",
+    own("rewound_image_not_filled", "replicate/node/restore_points/apply.c",
         "    node_begin_filling(node);\n", "", "moments"),
-    own("rewind_to_another_moment", "replicate/node/keeper/apply.c",
+    own("rewind_to_another_moment", "replicate/node/restore_points/apply.c",
         "store_moment_load(node->store, &keeper->back, rewind->number);",
         "store_moment_load(node->store, &keeper->back, rewind->present);", "moments"),
     own("rewind_keeps_the_registers", "replicate/store/store_load.c",
@@ -181,7 +181,7 @@ DEFECTS = [
         "    record->clock_ns = later(record->clock_ns, rewind->clock_ns);\n", "", "moments"),
     own("rewind_begins_no_history", "replicate/world/world.c", "    info->history = rewound.history;\n", "",
         "moments"),
-    own("rewind_done_again", "replicate/node/keeper/management.c",
+    own("rewind_done_again", "replicate/node/restore_points/management.c",
         "    if (rewind->token != request->token) {",
         "    if (rewind->token != request->token || node->keeper.list_index == 0) {", "moments"),
     own("survey_forgets_pages", "replicate/store/store_survey.c",
@@ -192,18 +192,18 @@ DEFECTS = [
         "store->ledger.state == LEDGER_READY && store->dropped_count", "store->dropped_count", "moments"),
     own("checkpoint_travels_without_its_list", "replicate/catchup/catchup_server.c",
         "has_moments ? TRANSFER_LIST : TRANSFER_MANIFEST", "TRANSFER_MANIFEST", "moments"),
-    own("node_that_lacks_a_moment_waits", "replicate/node/keeper/apply.c",
+    own("node_that_lacks_a_moment_waits", "replicate/node/restore_points/apply.c",
         "            catchup_ask(node->catchup, leader, 0);\n", "", "moments"),
-    own("images_not_taken_from_peers", "replicate/node/keeper/fetch.c",
+    own("images_not_taken_from_peers", "replicate/node/restore_points/fetch.c",
         "catchup_ask(node->catchup, fetch->offer.peer, fetch->offer.moment);", "", "moments"),
     # -- paging --
     # 1. A frame goes only when a checkpoint that began after its last change is durable.
-    own("page_changed_during_a_checkpoint_is_saved", "replicate/world/image_paging.c",
+    own("page_changed_during_a_checkpoint_is_saved", "replicate/world/image/image_paging.c",
         "if (entry->generation != image->generation) {", "if (true) {", "paging"),
     # 2. A read counts only if its reference is still the page's.
     own("stale_frame_survives_a_rewind", "replicate/store/store_stale.c",
         "{visit.pages, visit", "{visit.pages & (visit.pages - 1), visit", "paging-moments"),
-    own("unsaved_frame_survives_an_install", "replicate/world/image_paging.c",
+    own("unsaved_frame_survives_an_install", "replicate/world/image/image_paging.c",
         "stale != NULL && entry->generation == 0 &&", "stale != NULL &&", "paging"),
     own("stale_read_delivered", "replicate/store/block_reads.c",
         "read->tags[at] == hash64_load(reference->tag)", "true", "paging"),
@@ -215,7 +215,7 @@ DEFECTS = [
         "    image_sweep(image);\n"
         "    (void)world_give(node->world, ABI_RING_STATE_ADDRESS + 0xf00, &paging->told_ns, 8);\n", "paging"),
     # 5. Only the map says that a page is zeros.
-    own("page_without_a_frame_is_zeros", "replicate/world/image.c",
+    own("page_without_a_frame_is_zeros", "replicate/world/image/image.c",
         "*is_zero = sums.hash == 0;", "*is_zero = true;", "paging"),
     # 6. Each page that is read is verified.
     own("damaged_page_delivered", "replicate/store/store_pages.c",
@@ -234,7 +234,7 @@ DEFECTS = [
     own("dropped_images_forgotten_at_a_start", "replicate/store/store_ledger.c",
         "        store->dropped[store->dropped_count++] = ledger->listed[at];\n", "", "paging"),
     # 8. The world's size is granted: restore points give way.
-    own("restore_points_keep_their_room", "replicate/node/keeper/room.c",
+    own("restore_points_keep_their_room", "replicate/node/restore_points/room.c",
         "    if (least == NULL) {", "    if (true) {", "full:3:4"),
     # 9. No operation walks all pages or slots.
     own("start_walks_the_map", "replicate/store/store_ledger.c",
@@ -254,10 +254,10 @@ DEFECTS = [
     own("world_stays_without_gateway", "replicate/node/node_placement.c",
         '"reaches the gateway"', "NULL", "placement"),
     # -- time --
-    own("outage_not_in_the_clock", "replicate/world/world_clock.c",
+    own("outage_not_in_the_clock", "replicate/world/clock/world_clock.c",
         "later(estimate_ns, world_ns + (now_ns - came_ns))",
         "world_ns", "moves", "one-way"),
-    own("one_hardware_clock_believed", "replicate/node/node_clock.c", "node_quorum(node), time->wall_ns",
+    own("one_hardware_clock_believed", "replicate/node/clock/node_clock.c", "node_quorum(node), time->wall_ns",
         "1, time->wall_ns", "moves", "one-way"),
     # -- the channel --
     # Not planted: a message's ids are not checked. They are those of the hello that its channel was

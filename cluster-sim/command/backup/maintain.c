@@ -15,7 +15,7 @@
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/image.h"
 
 enum { UNUSED_PERCENT_DEFAULT = 10, NAME_CHARACTERS_MAX = 40 };
 

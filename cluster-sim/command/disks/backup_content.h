@@ -23,8 +23,8 @@
 #include "include/disk/boot_ssh.h"
 #include "include/disk/roster.h"
 #include "include/status.h"
+#include "replicate/world/image/world_record.h"
 #include "replicate/world/retention.h"
-#include "replicate/world/world_record.h"
 
 enum {
     BACKUP_VERSION = 1,

@@ -8,7 +8,7 @@
 #include "consensus/vote.h"
 #include "replicate/limits.h"
 #include "replicate/store/store_restore_points.h"
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 
 static enum status open_log(struct disk_knowledge *out, const struct disk_superblock *superblock,
                             char reason[REASON_BYTES_MAX])

@@ -8,8 +8,8 @@
 #include "cluster-sim/command/disks/store_file.h"
 #include "consensus/standing.h"
 #include "include/disk/format.h"
+#include "replicate/world/image/world_record.h"
 #include "replicate/world/restore_point_list.h"
-#include "replicate/world/world_record.h"
 
 /* What a log had stored, by its mark: the last entry, and the last one known committed. */
 struct disk_mark {

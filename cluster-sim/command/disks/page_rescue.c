@@ -6,7 +6,7 @@
 #include "cluster-sim/command/base/limits.h"
 #include "consensus/log.h"
 #include "replicate/store/store_repair.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 static_assert(STORE_FANOUT == 64, "a word has a bit for each child");
 

@@ -5,9 +5,9 @@
 
 #include "include/check.h"
 #include "replicate/store/store_transfer.h"
-#include "replicate/world/delta.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
 
 enum { AHEAD_PAGES = 15 };
 

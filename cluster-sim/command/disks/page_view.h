@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replicate/world/page_source.h"
+#include "replicate/world/image/page_source.h"
 
 struct page_change;
 struct store_outline;

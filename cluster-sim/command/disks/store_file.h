@@ -61,7 +61,7 @@ MUST_CHECK enum status store_file_prepare(struct store_file *file);
 MUST_CHECK enum status store_file_pin_restore_point(struct store_file *file, uint32_t number);
 
 /* The sums of the pinned state's page hashes (`digest`) and page checksums (`checks`). `checks` is
- * valid only if `checks_epoch` is that state's epoch (replicate/world/world_record.h). */
+ * valid only if `checks_epoch` is that state's epoch (replicate/world/image/world_record.h). */
 struct image_sums store_file_pinned_sums(const struct store_file *file);
 
 /* Mirror all further writes to another node's initial disk file. The files are numbered from 0, in

@@ -17,8 +17,8 @@
 #include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/disk/boot_config.h"
+#include "replicate/world/image/world_record.h"
 #include "replicate/world/restore_point_list.h"
-#include "replicate/world/world_record.h"
 
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "cluster-sim/command/disks/page_view.h"
-#include "replicate/world/delta.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/image/image.h"
 #include "tests/unit/support/test.h"
 
 enum { PAGES = 8, BYTES = REPLICATE_PAGE_BYTES };

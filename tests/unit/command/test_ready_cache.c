@@ -8,8 +8,8 @@
 
 #include "cluster-sim/command/rootfs/boot/limits.h"
 #include "cluster-sim/command/rootfs/boot/ready_cache.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
 #include "tests/unit/command/file_limit.h"
 #include "tests/unit/support/test.h"
 

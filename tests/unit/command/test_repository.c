@@ -21,7 +21,7 @@
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/state/disk.h"
 #include "include/disk/hash64.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 #include "tests/unit/support/test.h"
 
 enum { PAGE = REPOSITORY_PAGE_BYTES, PAGES_MAX = 16384, BACKUPS_MAX = 32, SMALL_PACK = 80 };

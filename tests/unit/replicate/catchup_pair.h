@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "replicate/catchup/catchup_private.h"
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 #include "tests/unit/support/store_fill.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, PAGES = 2000, LEADER = 1, FOLLOWER = 2, QUEUE_MAX = 64 };

@@ -4,7 +4,7 @@
 #include "tests/unit/support/test.h"
 #undef ABI_VERSION
 #define ABI_VERSION 4u
-#include "replicate/world/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
+#include "replicate/world/image/world_record.c" // NOLINT(bugprone-suspicious-include): as it would be then
 
 static enum status check_world_of(uint32_t abi_version)
 {

@@ -40,7 +40,7 @@ static void test_catchup_newer_checkpoint_after_link_loss_keeps_pages(void **sta
     fill_and_compare();
 }
 
-/* A word of page 6 makes its hash forget what stands before it (replicate/world/page_check.h). */
+/* A word of page 6 makes its hash forget what stands before it (replicate/world/image/page_check.h). */
 static void test_catchup_pulls_a_change_that_the_hash_does_not_tell(void **state)
 {
     (void)state;

@@ -1,8 +1,8 @@
 /* What nodes know of each other's clocks, and how the world's two clocks go on. */
 #include <stdlib.h>
 
-#include "replicate/world/clocks.h"
-#include "replicate/world/world_clock.h"
+#include "replicate/world/clock/clocks.h"
+#include "replicate/world/clock/world_clock.h"
 #include "tests/unit/support/test.h"
 
 #define MS 1000000ull

@@ -10,7 +10,7 @@
 
 #include "include/abi/abi.h"
 #include "include/machine.h"
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 #include "tests/unit/support/fake_machine.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, MEMORY = 16 << 20 };

@@ -1,4 +1,4 @@
-/* replicate/world/epoch_size.h: when an epoch grows, and how a large one is captured and applied. */
+/* replicate/world/epoch/epoch_size.h: when an epoch grows, and how a large one is captured and applied. */
 #include <string.h>
 
 #include "include/abi/backlog.h"

@@ -6,8 +6,8 @@
 #include <cmocka.h>
 
 #include "include/abi/abi.h"
-#include "replicate/world/gate.h"
-#include "replicate/world/image.h"
+#include "replicate/world/gate/gate.h"
+#include "replicate/world/image/image.h"
 #include "tests/unit/support/fake_machine.h"
 
 enum { PAGES = 1024 };

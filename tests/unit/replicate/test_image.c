@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "replicate/world/delta.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/delta.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
 #include "tests/unit/support/fake_machine.h"
 
 enum { PAGE = REPLICATE_PAGE_BYTES, PAGES = 3000, EPOCHS = 6 };

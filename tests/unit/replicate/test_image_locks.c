@@ -1,8 +1,8 @@
-/* Locked pages in the image's cache (replicate/world/image_locks.h). */
+/* Locked pages in the image's cache (replicate/world/image/image_locks.h). */
 #include <stdlib.h>
 #include <string.h>
 
-#include "replicate/world/image_locks.h"
+#include "replicate/world/image/image_locks.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/fake_source.h"
 #include "tests/unit/support/test.h"

@@ -1,8 +1,8 @@
-/* The image as a cache of a slow source (replicate/world/image.h). */
+/* The image as a cache of a slow source (replicate/world/image/image.h). */
 #include <stdlib.h>
 #include <string.h>
 
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/fake_source.h"
 #include "tests/unit/support/test.h"

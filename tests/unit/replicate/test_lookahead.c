@@ -1,9 +1,9 @@
-/* replicate/world/lookahead.h and its users, with jobs that run late, in any order, or never. */
+/* replicate/world/image/lookahead.h and its users, with jobs that run late, in any order, or never. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "include/disk/hash64.h"
-#include "replicate/world/lookahead.h"
+#include "replicate/world/image/lookahead.h"
 #include "tests/unit/support/store_bench.h"
 #include "tests/unit/support/test.h"
 #include "tests/unit/support/world_sides.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "consensus/message_types.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/test.h"

@@ -1,6 +1,6 @@
-/* Frames follow the world in a move (replicate/world/world_frames.h), in virtual time. */
+/* Frames follow the world in a move (replicate/world/gate/world_frames.h), in virtual time. */
 
-#include "replicate/world/world_frames.h"
+#include "replicate/world/gate/world_frames.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/node_set_up.h"
 #include "tests/unit/support/test.h"

@@ -1,4 +1,4 @@
-/* Wrong dates (replicate/node/node_wall_clock.h) and disks that refuse writes (disk/retry.h),
+/* Wrong dates (replicate/node/clock/node_wall_clock.h) and disks that refuse writes (disk/retry.h),
  * on whole nodes in virtual time. */
 #include <stdio.h>
 #include <string.h>

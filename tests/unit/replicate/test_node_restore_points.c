@@ -1,5 +1,5 @@
 /* Moments in clusters of whole nodes, asked for by the management port
- * (replicate/node/keeper/keeper.h). */
+ * (replicate/node/restore_points/keeper.h). */
 /* Set: slow. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replicate/world/shared_clock.h"
+#include "replicate/world/clock/shared_clock.h"
 #include "tests/unit/support/test.h"
 
 static struct world_clock shared = {.at_ns = 100, .world_ns = 1000, .wall_ns = 5000};

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "replicate/store/store_private.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 #include "tests/unit/support/store_past.h"
 #include "tests/unit/support/store_pull.h"
 #include "tests/unit/support/store_set_up.h"

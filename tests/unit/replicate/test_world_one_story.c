@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "replicate/limits.h"
-#include "replicate/world/image_private.h"
+#include "replicate/world/image/image_private.h"
 #include "replicate/world/world_internal.h"
 #include "tests/unit/support/world_sides.h"
 
@@ -226,7 +226,7 @@ static void test_world_host_whose_memory_flipped_is_contradicted_and_the_log_goe
     world_epoch_committed(host->world, side_facts(host).committed + 1);
 }
 
-/* A word of the page makes its hash forget what stands before it (replicate/world/page_check.h). */
+/* A word of the page makes its hash forget what stands before it (replicate/world/image/page_check.h). */
 static void test_world_host_is_contradicted_where_only_checks_tell(void **state)
 {
     struct sides *sides = *state;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 static struct page_sums sums_of(const struct fake_source *source, uint32_t page)
 {

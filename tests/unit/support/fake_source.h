@@ -2,7 +2,7 @@
 #ifndef EIDOLON_TESTS_FAKE_SOURCE_H
 #define EIDOLON_TESTS_FAKE_SOURCE_H
 
-#include "replicate/world/image.h"
+#include "replicate/world/image/image.h"
 
 enum { FAKE_SOURCE_PAGES = 8192 };
 

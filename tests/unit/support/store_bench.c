@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "include/abi/abi.h"
-#include "replicate/world/delta.h"
+#include "replicate/world/image/delta.h"
 
 static enum page_rights writable(void *context, uint32_t page)
 {

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "replicate/store/store_restore_points.h"
-#include "replicate/world/image.h"
+#include "replicate/world/image/image.h"
 #include "tests/unit/support/store_fill.h"
 #include "tests/unit/support/store_survey.h"
 

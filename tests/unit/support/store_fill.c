@@ -1,7 +1,7 @@
 #include "tests/unit/support/store_fill.h"
 
 #include "include/check.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 enum { WAITS_MAX = 100000 };
 

@@ -7,7 +7,7 @@
 #include "cluster-sim/command/backup/repository/tree.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 enum {
     /* A scattered change of 1 % touches half of the leaves. Without patches they would outweigh

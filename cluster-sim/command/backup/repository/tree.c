@@ -4,7 +4,7 @@
 
 #include "cluster-sim/command/backup/repository/packs.h"
 #include "include/check.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/page_check.h"
 
 static_assert(sizeof(struct page_sums) == TREE_SUMMARY_BYTES, "the summary of a page");
 

@@ -3,7 +3,7 @@
 #define EIDOLON_COMMAND_REPOSITORY_TREE_H
 
 #include "cluster-sim/command/backup/repository/repository.h"
-#include "replicate/world/page_source.h"
+#include "replicate/world/image/page_source.h"
 
 /* A node, or at level 0 a page, as its parent describes it. */
 struct tree_item {

@@ -14,9 +14,9 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/ssh_keys.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
+#include "replicate/world/image/world_record.h"
 
 #define FIRST_BOOT_SYSTEM "birth.tar"
 

@@ -19,8 +19,8 @@
 #include "include/abi/abi.h"
 #include "include/disk/hash64.h"
 #include "include/world/system_settings.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
 
 enum { SETTINGS_PAGES = SETTINGS_LATER_BYTES / DISK_BLOCK_BYTES, READ_PAGES = 64 };
 

@@ -16,8 +16,8 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/base/user_cache.h"
 #include "cluster-sim/command/rootfs/boot/limits.h"
-#include "replicate/world/image.h"
-#include "replicate/world/page_check.h"
+#include "replicate/world/image/image.h"
+#include "replicate/world/image/page_check.h"
 
 #define PAGE_AND_NUMBER_BYTES (DISK_BLOCK_BYTES + sizeof(uint64_t))
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "include/disk/format.h"
-#include "replicate/world/world_record.h"
+#include "replicate/world/image/world_record.h"
 
 /* The file's header. The page numbers follow, ascending, then the pages' contents. */
 struct ready_head {
