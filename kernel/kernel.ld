@@ -1,5 +1,5 @@
 /* The kernel image: linked in the top 2 GiB, loaded at 32 MiB. Each section group starts on a page of its own,
- * so that kernel/memory.c can give text, rodata and data their own rights. */
+ * so that kernel/memory/memory.c can give text, rodata and data their own rights. */
 OUTPUT_FORMAT(elf64-x86-64)
 ENTRY(boot_entry)
 

@@ -18,7 +18,7 @@
 #define DEVICE_MAP_BASE 0xffffc00000000000
 #define DEVICE_MAP_BYTES (KERNEL_VIRTUAL_BASE - DEVICE_MAP_BASE)
 
-/* What kernel/boot.S maps until the final tables stand: boot loaders put what they tell anywhere below. */
+/* What kernel/boot/boot.S maps until the final tables stand: boot loaders put what they tell anywhere below. */
 #define BOOT_MAP_END 0x100000000
 
 /* The epitaph survives a reset here, unless the firmware clears RAM. GRUB overwrites the memory

@@ -8,7 +8,7 @@
 #include "drivers/serial.h"
 #include "kernel/epitaph.h"
 #include "kernel/limits.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 
 static uint8_t *heap;
 static size_t heap_used;

@@ -79,7 +79,7 @@ enum {
     /* World faults and calls handled before the loop looks at devices and deadlines again: some 200 us under emulation. */
     WORLD_TRAPS_PER_TURN_MAX = 64,
     /* Address spaces of programs that the processor can have at once. More than these run in turns
-     * now and then, and another one costs some faults (kernel/space.h). PostgreSQL has one for each
+     * now and then, and another one costs some faults (kernel/memory/space.h). PostgreSQL has one for each
      * client, a hundred by default, and all take turns. */
     SPACES_MAX = 256,
     /* Their page tables take the RAM that the world does not need, or this share if it needs more

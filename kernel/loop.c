@@ -12,14 +12,14 @@
 #include "kernel/cores/lending.h"
 #include "kernel/cores/start.h"
 #include "kernel/epitaph.h"
-#include "kernel/isolation.h"
+#include "kernel/user/isolation.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
 #include "kernel/management.h"
-#include "kernel/programs.h"
+#include "kernel/user/programs.h"
 #include "kernel/trap.h"
-#include "kernel/user.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/user.h"
+#include "kernel/memory/world_memory.h"
 #include "replicate/limits.h"
 
 enum { SYSCALL_INSTRUCTION_BYTES = 2 };

@@ -9,15 +9,15 @@
 #include "drivers/net/world_port.h"
 #include "drivers/processor.h"
 #include "drivers/timer.h"
-#include "kernel/boot_info.h"
+#include "kernel/boot/boot_info.h"
 #include "kernel/console.h"
 #include "kernel/epitaph.h"
 #include "kernel/log.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 #include "kernel/probe.h"
 #include "kernel/random.h"
-#include "kernel/user.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/user.h"
+#include "kernel/memory/world_memory.h"
 
 extern const char linux_image_start[], linux_image_end[];
 

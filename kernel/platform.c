@@ -6,7 +6,7 @@
 #include "drivers/watchdog/watchdog.h"
 #include "kernel/epitaph.h"
 #include "kernel/log.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 #include "kernel/trap.h"
 
 unsigned platform_vector_claim(platform_interrupt_handler *handler, void *context)

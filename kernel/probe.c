@@ -2,8 +2,8 @@
 
 #include "drivers/processor.h"
 #include "include/abi/abi.h"
-#include "kernel/paging.h"
-#include "kernel/user.h"
+#include "kernel/memory/paging.h"
+#include "kernel/user/user.h"
 
 enum { PROBE_ENTRIES = 512 };
 

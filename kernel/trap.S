@@ -1,9 +1,9 @@
 /* Entry stubs of all 256 vectors. Each leaves a struct trap_frame (kernel/trap.h) and calls trap_kernel or, from ring 3, goes to
- * user_trapped (kernel/user.S) or core_trapped (kernel/cores/entry.S). */
+ * user_trapped (kernel/user/user.S) or core_trapped (kernel/cores/entry.S). */
 #include "include/abi/isolation.h"
-#include "kernel/isolation.h"
+#include "kernel/user/isolation.h"
 #include "kernel/layout.h"
-#include "kernel/paging.h"
+#include "kernel/memory/paging.h"
 #include "kernel/trap_frame.inc"
 
 #define RFLAGS_RING3 0x202
@@ -87,8 +87,8 @@ syscall_exit:
     push_syscall_frame syscall_user_stack(%rip)
     jmp user_trapped
 
-    /* The fast path of ABI_CALL_LEAVE, with the checks of `leave` in kernel/programs.c and of
-     * `sanitise` in kernel/user.c. Anything unusual is left to them. */
+    /* The fast path of ABI_CALL_LEAVE, with the checks of `leave` in kernel/user/programs.c and of
+     * `sanitise` in kernel/user/user.c. Anything unusual is left to them. */
     .balign 16
 syscall_leave:
     cmpb $0, SWITCH(IS_FAST)

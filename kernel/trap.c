@@ -12,11 +12,11 @@
 #include "include/check.h"
 #include "kernel/cores/start.h"
 #include "kernel/epitaph.h"
-#include "kernel/fpu_image.h"
+#include "kernel/user/fpu_image.h"
 #include "kernel/layout.h"
 #include "kernel/limits.h"
 #include "kernel/log.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 
 enum {
     GATE_INTERRUPT = 0x8e, /* present, ring 0 only, interrupts off */
@@ -53,7 +53,7 @@ extern const uint64_t trap_stub_addresses[TRAP_VECTORS];
 void syscall_entry(void);
 
 static struct gate idt[TRAP_VECTORS] __attribute__((aligned(16)));
-struct trap_tables trap_tables; /* kernel/user.S keeps rsp[0] up to date */
+struct trap_tables trap_tables; /* kernel/user/user.S keeps rsp[0] up to date */
 static uint8_t emergency_stacks[TRAP_STACKS][EMERGENCY_STACK_BYTES] __attribute__((aligned(16)));
 
 static struct {

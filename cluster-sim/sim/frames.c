@@ -3,7 +3,7 @@
 
 #include "cluster-sim/sim/sim.h"
 #include "include/check.h"
-#include "kernel/space.h"
+#include "kernel/memory/space.h"
 
 enum { WHOLE_PERCENT = 10, WHOLE_FRAMES = 8192, NO_SWEEP_PERCENT = 15 };
 

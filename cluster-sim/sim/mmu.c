@@ -2,7 +2,7 @@
  * in its TLB until a flush. Like a processor, it sets a dirty bit only if its cached copy is clear.
  * Every access is checked against what the node believes about the page. */
 #include "cluster-sim/sim/sim.h"
-#include "kernel/paging.h"
+#include "kernel/memory/paging.h"
 #include "kernel/trap.h"
 #include "replicate/node/node_internal.h"
 #include "replicate/world/image/image_private.h"

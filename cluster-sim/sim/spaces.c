@@ -1,4 +1,4 @@
-/* Simulates programs' memory accesses. It runs kernel/programs.c and kernel/space.c on this node's
+/* Simulates programs' memory accesses. It runs kernel/user/programs.c and kernel/memory/space.c on this node's
  * pages, with a world that maps pages on demand. Each page of the world is mapped in two address
  * spaces, at the same offset from SIM_WINDOW. */
 #include <string.h>
@@ -6,11 +6,11 @@
 #include "cluster-sim/sim/sim.h"
 #include "include/abi/paging.h"
 #include "include/check.h"
-#include "kernel/paging.h"
-#include "kernel/programs.h"
-#include "kernel/space.h"
+#include "kernel/memory/paging.h"
+#include "kernel/memory/space.h"
+#include "kernel/memory/world_memory.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/programs.h"
 
 enum {
     SPACES = 2,

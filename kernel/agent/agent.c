@@ -12,8 +12,8 @@
 #include "kernel/log.h"
 #include "kernel/loop.h"
 #include "kernel/machine.h"
-#include "kernel/memory.h"
-#include "kernel/user.h"
+#include "kernel/memory/memory.h"
+#include "kernel/user/user.h"
 #include "replicate/agent/agent.h"
 #include "replicate/node/clock/node_time.h"
 

@@ -6,9 +6,9 @@
 
 #include "drivers/processor.h"
 #include "kernel/cores/hardware.h"
-#include "kernel/fpu_image.h"
 #include "kernel/layout.h"
 #include "kernel/trap.h"
+#include "kernel/user/fpu_image.h"
 
 static inline uint64_t core_loadable_base(uint64_t base)
 {

@@ -1,6 +1,6 @@
 /* Ring 3 entry and exit on the other cores. Traps come through kernel/trap.S. */
 #include "kernel/cores/area.h"
-#include "kernel/fpu_image.h"
+#include "kernel/user/fpu_image.h"
 #include "kernel/trap_frame.inc"
 
 #define RFLAGS_QUIET 2

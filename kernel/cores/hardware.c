@@ -7,7 +7,7 @@
 #include "include/check.h"
 #include "kernel/cores/area.h"
 #include "kernel/cores/context.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 
 enum {
     IDLE_SPIN_NS = 200000, /* a thread that left for a system call is usually back by then */

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "include/abi/cores.h"
-#include "kernel/user.h"
+#include "kernel/user/user.h"
 
 enum { CORE_STACK_BYTES = 64 * 1024 };
 

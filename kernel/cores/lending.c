@@ -4,7 +4,7 @@
 #include "include/abi/paging.h"
 #include "include/check.h"
 #include "kernel/cores/lending_private.h"
-#include "kernel/world_memory.h"
+#include "kernel/memory/world_memory.h"
 
 /* `set` is read once. */
 #define FOR_EACH_CORE(number, set)       \

@@ -7,7 +7,7 @@
 
 #include "include/abi/cores.h"
 #include "include/machine_cores.h"
-#include "kernel/user.h"
+#include "kernel/user/user.h"
 #include "replicate/node/node.h"
 
 struct lending;

@@ -9,7 +9,7 @@
  * Invariants:
  *   1. A core is *active* from `start` until core 0 has seen it STOPPED. Its thread and root belong
  *      to it for that time, and to core 0 otherwise.
- *   2. The space of an active core is pinned, so it loses no right (kernel/space.h).
+ *   2. The space of an active core is pinned, so it loses no right (kernel/memory/space.h).
  *   3. A thread is newer than its slot only while the slot's page is DIRTY. So saving cannot fail,
  *      and a computation causes epochs.
  *   4. While no core is active, core 0 keeps the node lock.
@@ -20,8 +20,8 @@
 
 #include "kernel/cores/hardware.h"
 #include "kernel/cores/lending.h"
-#include "kernel/programs.h"
 #include "kernel/trap.h"
+#include "kernel/user/programs.h"
 #include "replicate/node/node_cores.h"
 
 enum {
@@ -49,7 +49,7 @@ enum { NO_TRAP = TRAP_VECTOR_FIRST };
 
 struct lent_core {
     struct core_context thread;
-    struct user_registers view; /* the thread as kernel/programs.c needs it */
+    struct user_registers view; /* the thread as kernel/user/programs.c needs it */
     struct user_exit trap;      /* not handled yet, unless its vector is NO_TRAP */
     uint64_t began_ns, ran_ns;
     uint32_t faults;

@@ -1,4 +1,4 @@
-/* Intel SDM volume 3, "MP Initialization". Cores start one at a time, through kernel/boot.S.
+/* Intel SDM volume 3, "MP Initialization". Cores start one at a time, through kernel/boot/boot.S.
  *
  * An area is never offered to a second core. So one that answers late disturbs nobody: it finds
  * another's id in core_boot_ticket, or QUESTION_REFUSED in its own area, and halts. */
@@ -17,8 +17,8 @@
 #include "kernel/cpu_faults.h"
 #include "kernel/layout.h"
 #include "kernel/log.h"
-#include "kernel/memory.h"
-#include "kernel/paging.h"
+#include "kernel/memory/memory.h"
+#include "kernel/memory/paging.h"
 
 enum {
     NS_PER_US = 1000,
@@ -44,7 +44,7 @@ static_assert(2 * PAGE_BYTES + TRAP_STACKS * (PAGE_BYTES + EMERGENCY_STACK_BYTES
                   CORE_AREA_BYTES,
               "an area holds its stacks");
 
-/* Shared with kernel/boot.S. */
+/* Shared with kernel/boot/boot.S. */
 extern const char core_trampoline[], core_trampoline_end[];
 _Atomic uint64_t core_boot_ticket; /* a stack's top, plus the low byte of its core's APIC id */
 uint64_t core_boot_root;

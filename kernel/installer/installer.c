@@ -19,10 +19,10 @@
 #include "kernel/log.h"
 #include "kernel/loop.h"
 #include "kernel/machine.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 #include "kernel/random.h"
 #include "kernel/selfcheck/selfcheck.h"
-#include "kernel/user.h"
+#include "kernel/user/user.h"
 #include "replicate/installer/code.h"
 #include "replicate/installer/requests.h"
 

@@ -13,15 +13,15 @@
 #include "drivers/timer.h"
 #include "drivers/watchdog/watchdog.h"
 #include "include/disk/cpu_features.h"
-#include "kernel/boot_info.h"
+#include "kernel/boot/boot_info.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"
 #include "kernel/log.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 #include "kernel/random.h"
 #include "kernel/selfcheck/arp_probe.h"
 #include "kernel/selfcheck/devices.h"
-#include "kernel/user.h"
+#include "kernel/user/user.h"
 #include "replicate/selfcheck/requests.h"
 
 enum { SCREEN_FINDINGS_MAX = 5, BRAND_LEAVES = 3 };

@@ -1,9 +1,9 @@
-/* What a boot loader tells: any bytes as Multiboot2's table (kernel/multiboot.h). */
+/* What a boot loader tells: any bytes as Multiboot2's table (kernel/boot/multiboot.h). */
 #include <stdlib.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
-#include "kernel/boot_info.c"
-#include "kernel/multiboot.c"
+#include "kernel/boot/boot_info.c"
+#include "kernel/boot/multiboot.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 #include "tests/fuzz/support/fuzz.h"
 

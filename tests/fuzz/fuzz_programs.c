@@ -6,10 +6,10 @@
 
 #include "include/abi/defects.h"
 #include "include/check.h"
-#include "kernel/programs.h"
-#include "kernel/space_private.h"
+#include "kernel/memory/space_private.h"
+#include "kernel/memory/world_memory.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/programs.h"
 #include "tests/fuzz/support/fuzz.h"
 #include "tests/unit/kernel/programs_cores.h"
 #include "tests/unit/kernel/programs_world.h"

@@ -3,9 +3,9 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "kernel/memory.h"
-#include "kernel/paging.h"
-#include "kernel/world_memory.h"
+#include "kernel/memory/memory.h"
+#include "kernel/memory/paging.h"
+#include "kernel/memory/world_memory.h"
 #include "tests/native/host.h"
 #include "tests/native/layout.h"
 

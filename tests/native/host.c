@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "kernel/paging.h"
+#include "kernel/memory/paging.h"
 #include "tests/native/layout.h"
 
 void host_fail(const char *format, ...)

@@ -3,11 +3,12 @@
 native_node := $(build)/native-node
 
 # The kernel's files with privileged instructions are compiled again.
-native_privileged := $(addprefix kernel/,epitaph.c isolation.c probe.c user.c world_memory.c)
-native_joined := $(filter-out kernel/memory.c $(native_privileged),$(joined_sources))
+native_privileged := $(addprefix kernel/,epitaph.c probe.c user/isolation.c user/user.c \
+	memory/world_memory.c)
+native_joined := $(filter-out kernel/memory/memory.c $(native_privileged),$(joined_sources))
 native_others := $(wildcard drivers/net/*.c drivers/disk/disk*.c) drivers/disk/gpt.c \
-	drivers/nic/card.c $(addprefix kernel/,console.c cores/jobs.c isolation_choose.c libc.c log.c \
-	main.c management.c platform.c random.c world_image.S)
+	drivers/nic/card.c $(addprefix kernel/,console.c cores/jobs.c user/isolation_choose.c libc.c \
+	log.c main.c management.c platform.c random.c world_image.S)
 native_hardware := $(call objects_of,host,$(wildcard tests/native/*.[cS] tests/native/*/*.c))
 
 # The kernel's C library has no thread-local storage, and fs belongs to ring 3.

@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 
 #include "kernel/epitaph.h"
-#include "kernel/memory.h"
-#include "kernel/paging.h"
+#include "kernel/memory/memory.h"
+#include "kernel/memory/paging.h"
 #include "tests/native/host.h"
 #include "tests/native/layout.h"
 
@@ -46,7 +46,7 @@ long ram_map(uint64_t address, uint64_t physical, uint64_t bytes, int rights)
                 physical - NATIVE_RAM_BASE);
 }
 
-/* --- kernel/memory.h --- */
+/* --- kernel/memory/memory.h --- */
 
 void memory_init(const struct boot_info *info)
 {

@@ -1,4 +1,4 @@
-/* The node's RAM, which is a file in memory, and kernel/memory.h on it. */
+/* The node's RAM, which is a file in memory, and kernel/memory/memory.h on it. */
 #ifndef EIDOLON_TESTS_NATIVE_RAM_H
 #define EIDOLON_TESTS_NATIVE_RAM_H
 

@@ -12,9 +12,9 @@
 #include "include/abi/abi.h"
 #include "include/abi/isolation.h"
 #include "kernel/epitaph.h"
-#include "kernel/isolation.h"
-#include "kernel/paging.h"
+#include "kernel/memory/paging.h"
 #include "kernel/trap.h"
+#include "kernel/user/isolation.h"
 #include "tests/native/carriers.h"
 #include "tests/native/context.h"
 #include "tests/native/cpu_model.h"
@@ -37,7 +37,7 @@ enum {
 #define LOAD(name, NAME) general[REG_##NAME] = (greg_t)from->name
 #define SAVE(name, NAME) .name = (uint64_t)general[REG_##NAME]
 
-/* Of kernel/user.c. */
+/* Of kernel/user/user.c. */
 extern bool user_has_bases;
 extern uint64_t user_own_first, user_own_end, user_foreign_handler;
 void user_save(struct user_registers *registers, const struct trap_frame *frame);

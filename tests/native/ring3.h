@@ -1,4 +1,4 @@
-/* Ring 3 (kernel/user.S, kernel/trap.S). A return from a signal enters it, and each trap is a
+/* Ring 3 (kernel/user/user.S, kernel/trap.S). A return from a signal enters it, and each trap is a
  * signal: Linux's syscall user dispatch turns `syscall` outside this program into SIGSYS. */
 #ifndef EIDOLON_TESTS_NATIVE_RING3_H
 #define EIDOLON_TESTS_NATIVE_RING3_H

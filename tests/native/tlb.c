@@ -5,8 +5,8 @@
 
 #include "include/abi/overlap.h"
 #include "include/abi/paging.h"
-#include "kernel/isolation.h"
-#include "kernel/paging.h"
+#include "kernel/memory/paging.h"
+#include "kernel/user/isolation.h"
 #include "tests/native/host.h"
 #include "tests/native/layout.h"
 #include "tests/native/ram.h"

@@ -2,7 +2,7 @@
  * tables. Each carrier has its own, with a copy of each entry that it has mapped. A flush compares
  * those with the tables, and removes only what has changed.
  *
- * The open tables are used at all times (kernel/isolation.h), so nothing is isolated. */
+ * The open tables are used at all times (kernel/user/isolation.h), so nothing is isolated. */
 #ifndef EIDOLON_TESTS_NATIVE_TLB_H
 #define EIDOLON_TESTS_NATIVE_TLB_H
 

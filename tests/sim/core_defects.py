@@ -5,7 +5,7 @@ WORLD = "replicate/world/world_cores.c"
 NODE = "replicate/node/node_cores.c"
 LOOKAHEAD = "replicate/world/image/lookahead.c"
 CACHE = "replicate/world/image/image_cache.c"
-SPACE = "kernel/space.c"
+SPACE = "kernel/memory/space.c"
 
 # Without these assertions, only the simulator's model can notice a missing stop.
 NO_PIN_CHECKS = [(SPACE, "CHECK(space->pins == 0);", ""),
@@ -29,7 +29,7 @@ DEFECTS = [
     ("5_recall_does_not_save", "cores", [
         (LENDING, "save(lending, lending_core(lending, number));\n    release(", "release(")]),
     ("6_forget_does_not_stop", "cores", NO_PIN_CHECKS + [
-        ("kernel/programs.c", "refusal == 0 && number == ABI_CALL_FORGET", "false")]),
+        ("kernel/user/programs.c", "refusal == 0 && number == ABI_CALL_FORGET", "false")]),
     ("6_eviction_does_not_stop", "cores-paging", NO_PIN_CHECKS + [
         (CACHE, "= !machine_cores_stop(image->machine);", "= false;"),
         (CACHE, "if (!machine_cores_stop(image->machine))", "if (false)")]),
@@ -45,7 +45,7 @@ DEFECTS = [
     ("hot_capture_races", "cores-large", [
         (WORLD, "!image_capture_excludes_world(world->image)", "true")]),
     ("dirty_bit_stays_cached", "cores", [
-        ("kernel/space_writers.c", "space_invalidate_other_cores(space);", "")]),
+        ("kernel/memory/space_writers.c", "space_invalidate_other_cores(space);", "")]),
     ("runs_during_outage", "cores-outages", [
         (WORLD, "!world_outage_holds(&world->outage)", "true")]),
     ("runs_after_outage", "cores-outages", [(WORLD, "!world_outage_is_pending(world)", "true")]),

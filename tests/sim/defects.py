@@ -73,11 +73,11 @@ DEFECTS = [
     own("registers_not_resumed", "replicate/world/world.c", "    memcpy(world->registers, world->record.registers, sizeof world->registers);\n", "", "mix"),
     own("parts_not_applied_again", "consensus/group_step.c", "            group->apply_again = true;\n", "", "deposed"),
     # -- programs beside the world's own code --
-    own("a_frozen_page_stays_writable_for_programs", "kernel/space_writers.c",
+    own("a_frozen_page_stays_writable_for_programs", "kernel/memory/space_writers.c",
         "            *entry &= ~(ENTRY_WRITABLE | ENTRY_DIRTY);\n", "", "programs"),
     own("tables_of_programs_kept_over_a_takeover", "replicate/world/world.c", "        world->machine->pages_replaced(world->machine->context);\n", "", "programs"),
     # -- capture --
-    own("dirty_bit_of_a_dropped_mapping_lost", "kernel/space_writers.c",
+    own("dirty_bit_of_a_dropped_mapping_lost", "kernel/memory/space_writers.c",
         "writers->has_written = writers->has_old_record = true;", "writers->has_old_record = true;",
         "defects"),
     own("changed_lines_not_copied_to_the_shadow", "replicate/world/image/image_shadows.c",

@@ -175,9 +175,9 @@ programs_parts := tests/unit/kernel/programs_world.c $(programs_sources)
 lending_parts := tests/unit/kernel/programs_cores.c $(lending_sources) $(programs_parts)
 $(call unit_test,core_lending,$(lending_parts))
 $(call unit_test,programs programs_paging,$(programs_parts))
-$(call unit_test,space,kernel/space_check.c kernel/space_pins.c kernel/space_writers.c)
+$(call unit_test,space,kernel/memory/space_check.c kernel/memory/space_pins.c kernel/memory/space_writers.c)
 $(call unit_test,world_memory, \
-	$(addprefix kernel/,frame_pool.c own_tables.c space.c space_check.c space_pins.c \
+	$(addprefix kernel/memory/,frame_pool.c own_tables.c space.c space_check.c space_pins.c \
 		space_writers.c))
 
 # --- Parts of the world, without a world ----------------------------------------------------------

@@ -68,7 +68,7 @@ struct world_record {
     /* Sum of all pages' checks (replicate/world/image/page_check.h) at the end of `checks_epoch`. In an old
      * record it can be outdated, so it says nothing unless that is the record's own epoch. */
     uint64_t checks, checks_epoch;
-    _Alignas(64) uint8_t registers[WORLD_REGISTERS_BYTES]; /* kernel/user.h: opaque here; the kernel sanitises on entry and loads the
+    _Alignas(64) uint8_t registers[WORLD_REGISTERS_BYTES]; /* kernel/user/user.h: opaque here; the kernel sanitises on entry and loads the
                                                             * floating-point state from where it lies, which must be aligned */
 };
 

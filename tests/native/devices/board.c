@@ -12,7 +12,7 @@
 #include "drivers/power.h"
 #include "drivers/watchdog/watchdog.h"
 #include "kernel/agent/agent.h"
-#include "kernel/boot_info.h"
+#include "kernel/boot/boot_info.h"
 #include "kernel/cores/hardware.h"
 #include "kernel/cores/start.h"
 #include "kernel/cpu_faults.h"

@@ -2,7 +2,7 @@
  * begins with MARK. */
 #include <string.h>
 
-#include "kernel/world_memory.h"
+#include "kernel/memory/world_memory.h"
 
 #define MARK "lossy page"
 

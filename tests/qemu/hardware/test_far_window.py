@@ -1,4 +1,4 @@
-"""Pages beyond 63 GiB work, and both methods of kernel/isolation.h hide them from programs."""
+"""Pages beyond 63 GiB work, and both methods of kernel/user/isolation.h hide them from programs."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""No program reaches the Linux layer's memory, by either method of kernel/isolation.h."""
+"""No program reaches the Linux layer's memory, by either method of kernel/user/isolation.h."""
 
 import os
 import re

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "include/check.h"
-#include "kernel/paging.h"
-#include "kernel/programs.h"
-#include "kernel/space.h"
+#include "kernel/memory/paging.h"
+#include "kernel/memory/space.h"
+#include "kernel/memory/world_memory.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/programs.h"
 #include "replicate/node/node_cores.h"
 
 enum page_state { ABSENT, STORED, CLEAN, DIRTY };

@@ -1,5 +1,5 @@
-/* A world with programs beside its own code, and as much of a node as kernel/programs.c asks: the real
- * cache of address spaces (kernel/space.c) over plain memory, and a processor that only looks up
+/* A world with programs beside its own code, and as much of a node as kernel/user/programs.c asks: the real
+ * cache of address spaces (kernel/memory/space.c) over plain memory, and a processor that only looks up
  * addresses. For unit tests and the fuzz target. */
 #ifndef EIDOLON_TESTS_PROGRAMS_WORLD_H
 #define EIDOLON_TESTS_PROGRAMS_WORLD_H
@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "include/abi/abi.h"
-#include "kernel/user.h"
+#include "kernel/user/user.h"
 
 /* Pages of the world: its own code is [OWN_FIRST, OWN_END), its heap [HEAP, PAGES). */
 enum {

@@ -7,9 +7,9 @@
 #include <cmocka.h>
 
 #include "kernel/limits.h"
-#include "kernel/programs.h"
+#include "kernel/memory/world_memory.h"
 #include "kernel/trap.h"
-#include "kernel/world_memory.h"
+#include "kernel/user/programs.h"
 #include "tests/unit/kernel/programs_cores.h"
 #include "tests/unit/kernel/programs_world.h"
 

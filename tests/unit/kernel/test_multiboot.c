@@ -1,10 +1,10 @@
-/* What a boot loader tells (kernel/boot_info.h, kernel/multiboot.h): taken if it is whole, refused
+/* What a boot loader tells (kernel/boot/boot_info.h, kernel/boot/multiboot.h): taken if it is whole, refused
  * if it reaches out of its table. */
 #include <string.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */
-#include "kernel/boot_info.c"
-#include "kernel/multiboot.c"
+#include "kernel/boot/boot_info.c"
+#include "kernel/boot/multiboot.c"
 
 #include "tests/unit/support/test.h"
 /* NOLINTEND(bugprone-suspicious-include) */

@@ -1,12 +1,12 @@
-/* What the kernel does for programs beside a world's own code (kernel/programs.h): whatever stands in
+/* What the kernel does for programs beside a world's own code (kernel/user/programs.h): whatever stands in
  * the world's tables, a program gets at most what they say and nothing of anybody else. */
 #include <string.h>
 
 #include "include/abi/defects.h"
 #include "include/abi/overlap.h"
 #include "kernel/limits.h"
-#include "kernel/programs.h"
 #include "kernel/trap.h"
+#include "kernel/user/programs.h"
 #include "tests/unit/kernel/programs_world.h"
 #include "tests/unit/support/test.h"
 

@@ -1,10 +1,10 @@
-/* kernel/programs.h when pages are not resident: a missing frame never means zeros or a bad address. */
+/* kernel/user/programs.h when pages are not resident: a missing frame never means zeros or a bad address. */
 #include <string.h>
 
 #include "include/abi/defects.h"
 #include "include/abi/paging.h"
-#include "kernel/programs.h"
 #include "kernel/trap.h"
+#include "kernel/user/programs.h"
 #include "tests/unit/kernel/programs_world.h"
 #include "tests/unit/support/test.h"
 

@@ -1,10 +1,10 @@
-/* The processor's tables for the address spaces of a world's programs (kernel/space.h): held against a
+/* The processor's tables for the address spaces of a world's programs (kernel/memory/space.h): held against a
  * plain list of what was shown, through random orders of all that can happen. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "include/abi/abi.h"
-#include "kernel/space.c" // NOLINT(bugprone-suspicious-include): metal code is in no host library
+#include "kernel/memory/space.c" // NOLINT(bugprone-suspicious-include): metal code is in no host library
 #include "tests/unit/support/fake_machine.h"
 #include "tests/unit/support/test.h"
 

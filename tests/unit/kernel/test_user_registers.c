@@ -1,5 +1,5 @@
 /* RING: whatever stands in a register block, ring 3 is entered with nothing that the processor refuses or that gives it a right. The entry
- * itself (kernel/user.S) is played by the test. */
+ * itself (kernel/user/user.S) is played by the test. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "kernel/user.c" /* metal code is in no host library */
-#include "kernel/user_state.c"
+#include "kernel/user/user.c" /* metal code is in no host library */
+#include "kernel/user/user_state.c"
 
 /* What the entry was given, and what the trap that ends the stay leaves behind. */
 static struct user_registers entered;

@@ -1,4 +1,4 @@
-/* The frame pool and the world's own page tables (kernel/world_memory.h), over RAM in three pieces
+/* The frame pool and the world's own page tables (kernel/memory/world_memory.h), over RAM in three pieces
  * and a processor with a TLB. */
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@ static uint64_t read_cr3(void);
 static void write_cr3(uint64_t value);
 static void invalidate_page(uintptr_t address);
 
-#include "kernel/world_memory.c" // NOLINT(bugprone-suspicious-include): metal code
+#include "kernel/memory/world_memory.c" // NOLINT(bugprone-suspicious-include): metal code
 #include "tests/unit/support/fake_machine.h"
 
 #define MIB (1ull << 20)

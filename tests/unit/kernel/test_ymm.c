@@ -1,7 +1,7 @@
-/* kernel/ymm.inc on this machine's processor. The emulator does not track whether AVX is in use. */
+/* kernel/user/ymm.inc on this machine's processor. The emulator does not track whether AVX is in use. */
 
-#include "kernel/fpu_image.h"
-#include "kernel/user.h"
+#include "kernel/user/fpu_image.h"
+#include "kernel/user/user.h"
 #include "tests/unit/support/test.h"
 
 enum { XSTATE_AVX = 4, XSAVE_BYTES = 1024, HALVES_BYTES = 16 * 16 };

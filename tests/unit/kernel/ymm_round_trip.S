@@ -1,6 +1,6 @@
 /* For test_ymm.c. */
-#include "kernel/fpu_image.h"
-#include "kernel/ymm.inc"
+#include "kernel/user/fpu_image.h"
+#include "kernel/user/ymm.inc"
 
     .text
     .globl ymm_round_trip

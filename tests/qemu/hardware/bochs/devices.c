@@ -6,7 +6,7 @@
 #include "drivers/processor.h"
 #include "drivers/timer.h"
 #include "kernel/layout.h"
-#include "kernel/memory.h"
+#include "kernel/memory/memory.h"
 
 enum {
     PORT_DATA = 0x1f0,
