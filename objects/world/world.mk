@@ -36,8 +36,9 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 
 # `systemctl`, an ordinary program that each world gives to its system. That may have no C library, so
 # it brings a small one along.
-systemctl_sources := $(sort $(wildcard objects/programs/systemctl/*.c))
-$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/systemctl/*.h) \
+systemctl_sources := $(sort $(wildcard $(addprefix objects/programs/systemctl/,*.c */*.c)))
+$(build)/linux/systemctl: $(systemctl_sources) \
+		$(wildcard $(addprefix objects/programs/systemctl/,*.h */*.h)) \
 		include/world/container_store.h objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)

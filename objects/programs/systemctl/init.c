@@ -17,9 +17,9 @@
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/report.h"
-#include "objects/programs/systemctl/systemd.h"
-#include "objects/programs/systemctl/systemd_generator.h"
-#include "objects/programs/systemctl/systemd_watch.h"
+#include "objects/programs/systemctl/systemd/generator.h"
+#include "objects/programs/systemctl/systemd/systemd.h"
+#include "objects/programs/systemctl/systemd/watch.h"
 #include "objects/world/services/places.h"
 
 static int ask_world(enum services_request request)

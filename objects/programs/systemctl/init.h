@@ -6,7 +6,7 @@
  *   systemd   as process 1: prepare the system, then become systemd
  *   image     start the service of an image's program, which will be process 1
  *   stop      stop all services of the built-in manager, in the reverse order of their start
- *   watch     keep the list of systemd's failed units (systemd_watch.h)
+ *   watch     keep the list of systemd's failed units (systemd/watch.h)
  *   await     print the system's state when its services have started; SIGALRM ends a long wait */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_INIT_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_INIT_H

@@ -20,7 +20,7 @@
 
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
-#include "objects/programs/systemctl/systemd.h"
+#include "objects/programs/systemctl/systemd/systemd.h"
 #include "objects/world/services/places.h"
 
 /* The descriptors after standard error, in the order in which they are opened. */

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <unistd.h>
 
-#include "objects/programs/systemctl/systemd_generator.h"
+#include "objects/programs/systemctl/systemd/generator.h"
 #include "objects/world/boot/limits.h"
 #include "objects/world/services/places.h"
 

@@ -1,4 +1,4 @@
-#include "objects/programs/systemctl/systemd_watch.h"
+#include "objects/programs/systemctl/systemd/watch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/pool.h"
-#include "objects/programs/systemctl/systemd.h"
-#include "objects/programs/systemctl/systemd_ignored.h"
-#include "objects/programs/systemctl/systemd_restarts.h"
+#include "objects/programs/systemctl/systemd/ignored.h"
+#include "objects/programs/systemctl/systemd/restarts.h"
+#include "objects/programs/systemctl/systemd/systemd.h"
 #include "objects/world/services/places.h"
 
 /* systemd sends all its D-Bus signals to each client of its private socket. Only those about the

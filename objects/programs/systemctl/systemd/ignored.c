@@ -1,4 +1,4 @@
-#include "objects/programs/systemctl/systemd_ignored.h"
+#include "objects/programs/systemctl/systemd/ignored.h"
 
 #include <string.h>
 #include <sys/inotify.h>

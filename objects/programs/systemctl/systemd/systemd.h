@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* Mount an empty /run, and put the settings and the generators (systemd_generator.h) there. */
+/* Mount an empty /run, and put the settings and the generators (systemd/generator.h) there. */
 void systemd_prepare(void);
 /* Returns only if it cannot be executed. */
 int systemd_execute(void);

@@ -1,7 +1,7 @@
 /* At each change of a service, systemd sends PropertiesChanged with NRestarts, and then another
  * with ActiveState. The stream is read as strings that end with NUL. An entry of a dictionary is
  * aligned to 8 bytes, so its value lies at a fixed distance from its name. */
-#include "objects/programs/systemctl/systemd_restarts.h"
+#include "objects/programs/systemctl/systemd/restarts.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/record.h"
-#include "objects/programs/systemctl/systemd_ignored.h"
+#include "objects/programs/systemctl/systemd/ignored.h"
 #include "objects/world/services/places.h"
 
 #define UNIT_PATH "/org/freedesktop/systemd1/unit/"

@@ -1,4 +1,4 @@
-#include "objects/programs/systemctl/systemd_generator.h"
+#include "objects/programs/systemctl/systemd/generator.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "objects/programs/systemctl/systemd.h"
+#include "objects/programs/systemctl/systemd/systemd.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -13,7 +13,7 @@
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/report.h"
-#include "objects/programs/systemctl/systemd_generator.h"
+#include "objects/programs/systemctl/systemd/generator.h"
 #include "objects/world/services/places.h"
 
 static int remove_cgroup(const char *path, const struct stat *facts, int kind, struct FTW *place)

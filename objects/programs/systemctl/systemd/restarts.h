@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 /* Parses the next chunk of systemd's D-Bus signals, which may be split anywhere. Each state of
- * a unit is also passed to systemd_ignored.h. */
+ * a unit is also passed to systemd/ignored.h. */
 void systemd_restarts_take(const char *bytes, size_t count);
 
 #endif
