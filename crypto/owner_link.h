@@ -5,8 +5,8 @@
  * pinned. That gives mutual authentication, confidentiality, integrity and replay protection.
  *
  * A request is one line of printable ASCII. A reply is one or more lines, the last being `ok` or
- * `error NAME sentence`, as on the management port (include/agent/management.h). Up to OWNER_REQUESTS_MAX
- * requests may be pending, and replies may come out of order.
+ * `error NAME sentence`, as on the management port (include/agent/management.h). Up to
+ * OWNER_REQUESTS_MAX requests may be pending, and replies may come out of order.
  *
  * If both sides support it, a request or a reply can also carry binary data, which is encrypted and
  * authenticated like the text.

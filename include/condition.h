@@ -1,8 +1,8 @@
 /* Conditions: faults that last, and what the owner does about each. `status`, its JSON, the metrics
  * and the events all come from this table, and docs/monitoring.md lists its rows.
  *
- * For a new one, add a row, and raise it in the node (replicate/node/health/node_conditions.h) or derive it
- * from a node's answer (cluster-sim/command/status/status_conditions.c). */
+ * For a new one, add a row, and raise it in the node (replicate/node/health/node_conditions.h) or
+ * derive it from a node's answer (cluster-sim/command/status/status_conditions.c). */
 #ifndef EIDOLON_CONDITION_H
 #define EIDOLON_CONDITION_H
 

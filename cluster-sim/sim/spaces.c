@@ -1,6 +1,6 @@
-/* Simulates programs' memory accesses. It runs kernel/user/programs.c and kernel/memory/space.c on this node's
- * pages, with a world that maps pages on demand. Each page of the world is mapped in two address
- * spaces, at the same offset from SIM_WINDOW. */
+/* Simulates programs' memory accesses. It runs kernel/user/programs.c and kernel/memory/space.c on
+ * this node's pages, with a world that maps pages on demand. Each page of the world is mapped in
+ * two address spaces, at the same offset from SIM_WINDOW. */
 #include <string.h>
 
 #include "cluster-sim/sim/sim.h"

@@ -1,5 +1,5 @@
-/* Reads an installed disk's regions from its partition table (include/disk/gpt.h), which is untrusted.
- * It never writes, so a damaged table stays damaged. */
+/* Reads an installed disk's regions from its partition table (include/disk/gpt.h), which is
+ * untrusted. It never writes, so a damaged table stays damaged. */
 #ifndef EIDOLON_DRIVERS_DISK_GPT_H
 #define EIDOLON_DRIVERS_DISK_GPT_H
 

@@ -1,5 +1,5 @@
-/* The frame rings of include/abi/abi.h from version 2 on: what a freeze may erase, so that it is not
- * replicated.
+/* The frame rings of include/abi/abi.h from version 2 on: what a freeze may erase, so that it is
+ * not replicated.
  *
  * - A receive slot may become zeros once receive_consumed has passed it.
  * - A produced transmit slot may become ABI_FRAME_ERASED_BYTES zeros, if the world has marked it as

@@ -2,8 +2,8 @@
  *
  * The agent (`eidolon node run`) owns the node's QEMU, log and management port. It listens on TCP
  * port AGENT_PORT for the owner and a read-only monitor (crypto/owner_link.h). Lines that do not
- * begin with `agent ` are relayed to the management port (include/agent/management.h). All replies are
- * prompt: the client starts a long operation, and then polls.
+ * begin with `agent ` are relayed to the management port (include/agent/management.h). All replies
+ * are prompt: the client starts a long operation, and then polls.
  *
  * Everything after ` reason ` in a line is free text to its end.
  *

@@ -1,7 +1,7 @@
-/* The record of `agent operation` (include/agent/agent.h): which command is changing the cluster, and
- * which ones have not finished. Each agent and each cluster's directory has a copy, and the highest
- * revision counts. Agents read only the revisions. Fixed size, little-endian; part of a disk
- * format. Zeros: there has been no operation. */
+/* The record of `agent operation` (include/agent/agent.h): which command is changing the cluster,
+ * and which ones have not finished. Each agent and each cluster's directory has a copy, and the
+ * highest revision counts. Agents read only the revisions. Fixed size, little-endian; part of a
+ * disk format. Zeros: there has been no operation. */
 #ifndef EIDOLON_AGENT_OPERATION_H
 #define EIDOLON_AGENT_OPERATION_H
 

@@ -1,5 +1,5 @@
-/* The record of `agent settings` and `agent configure` (include/agent/agent.h): what a node gets at its
- * next start. Fixed size, little-endian.
+/* The record of `agent settings` and `agent configure` (include/agent/agent.h): what a node gets at
+ * its next start. Fixed size, little-endian.
  *
  * The world's address, the network, the timers and the time server are *shared*: all nodes have the
  * same. `network.revision` orders their changes, and those of the sizes. It is part of the boot

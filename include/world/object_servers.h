@@ -1,4 +1,5 @@
-/* How a process that serves objects (objects/programs/libeidolon) has the Linux layer watch over them:
+/* How a process that serves objects (objects/programs/libeidolon) has the Linux layer watch over
+ * them:
  *
  *   prctl(SERVER_CONTROL, request, argument)
  *

@@ -1,8 +1,8 @@
 /* Boot information in a loader-independent form: from PVH (QEMU and other hypervisors) or
  * Multiboot2 (GRUB; kernel/boot/multiboot.h).
  *
- * It is read once, while the tables of kernel/boot/boot.S map the first 4 GiB. Everything needed later
- * is copied, as loaders may leave it in memory that firmware uses. */
+ * It is read once, while the tables of kernel/boot/boot.S map the first 4 GiB. Everything needed
+ * later is copied, as loaders may leave it in memory that firmware uses. */
 #ifndef EIDOLON_KERNEL_BOOT_INFO_H
 #define EIDOLON_KERNEL_BOOT_INFO_H
 

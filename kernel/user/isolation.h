@@ -1,8 +1,8 @@
 /* Process isolation: while a program runs, the page tables do not map the world's own memory
  * (include/abi/isolation.h).
  *
- * Each address space has open and closed upper tables (kernel/memory/space.h). A node switches between them
- * by one of two methods:
+ * Each address space has open and closed upper tables (kernel/memory/space.h). A node switches
+ * between them by one of two methods:
  *   - ABI_ISOLATION_ROOTS writes CR3. That is correct on every processor, and the only method
  *     for a space that overlaps (include/abi/overlap.h).
  *   - ABI_ISOLATION_FLUSH changes the first entry of the open root, and executes `invlpg`. Our QEMU

@@ -1,5 +1,5 @@
-/* Which method of kernel/user/isolation.h this node uses. The faster one relies on how QEMU's software
- * TLB behaves, which no manual promises, so it is tested at each boot. */
+/* Which method of kernel/user/isolation.h this node uses. The faster one relies on how QEMU's
+ * software TLB behaves, which no manual promises, so it is tested at each boot. */
 #include <string.h>
 
 #include "drivers/processor.h"

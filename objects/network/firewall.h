@@ -1,5 +1,5 @@
-/* Enforces the list of open ports (include/world/open_ports.h) on frames from the wire, the VLAN's too.
- * Traffic within the world never comes here. With a list, it promises:
+/* Enforces the list of open ports (include/world/open_ports.h) on frames from the wire, the VLAN's
+ * too. Traffic within the world never comes here. With a list, it promises:
  *
  * 1. A TCP connection is accepted only if a rule matches, or on a port by which the command gets
  *    in. Other segments pass, so established connections continue.

@@ -1,8 +1,8 @@
 /* `set isolation-on`, `set isolation-off`: switch process isolation. `set acknowledged`: the owner
  * has seen that the world was damaged (health.h) or has lost its objects (python/loss.h).
  * `set restored-N`: those of restore point N are back. `set reboot`, `set forced-reboot`: begin a
- * reboot (boot/boot.h). include/world/object_upgrade.h has three more. `set lend-always`: for tests,
- * sets kernel.sched_lend_always in a world without files. `set open-ports-next` applies an
+ * reboot (boot/boot.h). include/world/object_upgrade.h has three more. `set lend-always`: for
+ * tests, sets kernel.sched_lend_always in a world without files. `set open-ports-next` applies an
  * uploaded list of open ports; `set open-ports` sends the one in effect, after `x 0`.
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */

@@ -1,4 +1,5 @@
-/* The built-in agent: serves include/agent/agent.h on a node without a host. Called by kernel/agent/.
+/* The built-in agent: serves include/agent/agent.h on a node without a host. Called by
+ * kernel/agent/.
  *
  * It owns the `state` region of the disk. After builtin_agent_create, it neither blocks nor
  * allocates. Its names begin with `builtin_`, as the command links both it and the host's agent. */

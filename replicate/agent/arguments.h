@@ -1,4 +1,5 @@
-/* The arguments of requests (include/agent/agent.h). The command uses the last two functions too. */
+/* The arguments of requests (include/agent/agent.h). The command uses the last two functions
+ * too. */
 #ifndef EIDOLON_REPLICATE_AGENT_ARGUMENTS_H
 #define EIDOLON_REPLICATE_AGENT_ARGUMENTS_H
 

@@ -6,7 +6,8 @@
  *      last, as its log may be the longest, and then hands the leadership on without resuming.
  *   3. An old record may have no features. It is taken to have seen those of the node that wrote
  *      it, if that node reports them. After a start, the others wait a while for that.
- *   4. Only the owner can override this, for one resume (`accept-features`, include/agent/management.h).
+ *   4. Only the owner can override this, for one resume (`accept-features`,
+ * include/agent/management.h).
  *
  * A node whose features were never set, as in the simulator, records and checks nothing. */
 #ifndef EIDOLON_REPLICATE_NODE_FEATURES_H

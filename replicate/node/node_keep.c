@@ -1,6 +1,6 @@
-/* Pins a checkpoint for an external reader of the disk (include/agent/management.h, keep-checkpoint).
- * Catch-up needs the store's only pin too, and has priority: the reader's data then fails
- * verification, and it retries. */
+/* Pins a checkpoint for an external reader of the disk (include/agent/management.h,
+ * keep-checkpoint). Catch-up needs the store's only pin too, and has priority: the reader's data
+ * then fails verification, and it retries. */
 #include "replicate/node/node_internal.h"
 
 static bool catchup_needs_store(const struct node *node)

@@ -1,5 +1,5 @@
-/* Locked pages (replicate/world/image/image_locks.h): when this node reads them, and the condition that
- * it cannot keep them all. Private to replicate/node. Not called while the node is filling. */
+/* Locked pages (replicate/world/image/image_locks.h): when this node reads them, and the condition
+ * that it cannot keep them all. Private to replicate/node. Not called while the node is filling. */
 #ifndef EIDOLON_REPLICATE_NODE_LOCKS_H
 #define EIDOLON_REPLICATE_NODE_LOCKS_H
 

@@ -1,5 +1,6 @@
-/* The notices by which `recover` ends a lineage: the cluster under one first key (include/disk/roster.h).
- * Used by the node, and by the command on files. Fixed size, little-endian.
+/* The notices by which `recover` ends a lineage: the cluster under one first key
+ * (include/disk/roster.h). Used by the node, and by the command on files. Fixed size,
+ * little-endian.
  *
  * A notice names the lineage that has ended, and one of that lineage's administrators signs it.
  * Each `recover`, `restore` and clone has a new random key, so a notice never applies to any of

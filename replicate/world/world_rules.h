@@ -1,5 +1,5 @@
-/* The rules of the world ABI (include/abi/abi.h): where a world's memory lies, and which calls and page
- * table entries are valid.
+/* The rules of the world ABI (include/abi/abi.h): where a world's memory lies, and which calls and
+ * page table entries are valid.
  *
  * Pure functions without state or I/O. The kernel decides by them, and so does tests/world/world_run,
  * which therefore refuses what a node refuses. A new check of a call's arguments belongs here. */

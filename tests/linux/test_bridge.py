@@ -1,4 +1,4 @@
-"""Network namespaces on the bridge (include/world/container_network.h), from inside and from the wire.
+"""Network namespaces on the bridge (include/world/container_network.h), from inside and outside.
 
 programs/net_namespaces.c compares those that have not joined with Linux."""
 

@@ -1,4 +1,4 @@
-"""Mutated requests against objects/python/rpc, in this process. EIDOLON_FUZZ_RUNS sets their number."""
+"""Mutated requests against objects/python/rpc, in this process; EIDOLON_FUZZ_RUNS of them."""
 
 import dataclasses
 import datetime

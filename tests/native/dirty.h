@@ -1,5 +1,6 @@
 /* Dirty bits. Linux shows none, so a writable page counts as written if it differs from a copy.
- * The linker puts this module in front of two functions of kernel/memory/world_memory.h (native.mk). */
+ * The linker puts this module in front of two functions of kernel/memory/world_memory.h
+ * (native.mk). */
 #ifndef EIDOLON_TESTS_NATIVE_DIRTY_H
 #define EIDOLON_TESTS_NATIVE_DIRTY_H
 

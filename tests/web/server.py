@@ -3,8 +3,8 @@
 
     tests/web/server.py [PORT]        then open the address that it prints
 
-Serves objects/python/desktop/page as it stands, so a reload shows what you changed, with the logic that
-the world runs (objects/python/desktop) on a `root` of plain objects
+Serves objects/python/desktop/page as it stands, so a reload shows what you changed, with the
+logic that the world runs (objects/python/desktop) on a `root` of plain objects
 (stand_in.py).
 
 Control is by /development/WORD: `kill` (the host dies), `mend` (all nodes are back), `cut` (all

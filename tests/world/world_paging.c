@@ -1,5 +1,6 @@
-/* A node's cache of the heap (include/abi/paging.h). An evicted page keeps its content and loses its
- * rights, so that the next access is a miss. Without `cache` the kernel is one that does not page.
+/* A node's cache of the heap (include/abi/paging.h). An evicted page keeps its content and loses
+ * its rights, so that the next access is a miss. Without `cache` the kernel is one that does not
+ * page.
  *
  * Commands, which are refused with carriers:
  *   cache MIB PROGRAM_MIB   the world resumes on a node that tells these; 0 0: on an older one

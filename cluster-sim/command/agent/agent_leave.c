@@ -1,6 +1,6 @@
-/* A graceful stop first moves the world away (`leave`, include/agent/management.h), so that clients wait
- * for a switchover instead of a failover. The request is repeated until the node has left, for at
- * most COMMAND_LEAVE_MS. A kernel that does not support it is stopped at once. */
+/* A graceful stop first moves the world away (`leave`, include/agent/management.h), so that clients
+ * wait for a switchover instead of a failover. The request is repeated until the node has left, for
+ * at most COMMAND_LEAVE_MS. A kernel that does not support it is stopped at once. */
 #include <signal.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
-/* Receives a kernel or a bundle in chunks (include/agent/agent.h). The node's files do not change until
- * the upload is complete. */
+/* Receives a kernel or a bundle in chunks (include/agent/agent.h). The node's files do not change
+ * until the upload is complete. */
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>

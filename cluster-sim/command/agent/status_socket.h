@@ -1,6 +1,6 @@
 /* A Unix socket in a node's directory, by which commands on the host read the node's `status`
- * (include/agent/management.h). They lack the owner's key, and the agent holds the management port. A
- * client sends nothing; it gets a fresh answer or none, and then the connection ends. */
+ * (include/agent/management.h). They lack the owner's key, and the agent holds the management port.
+ * A client sends nothing; it gets a fresh answer or none, and then the connection ends. */
 #ifndef EIDOLON_COMMAND_AGENT_STATUS_SOCKET_H
 #define EIDOLON_COMMAND_AGENT_STATUS_SOCKET_H
 

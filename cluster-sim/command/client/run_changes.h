@@ -1,8 +1,8 @@
 /* Chooses the files that `eidolon run` copies, so that none replaces what a program wrote.
  *
  * The world keeps a record of what was last copied. With it, each file is compared as for a bind
- * mount (include/world/container_edits.h). A file that the world lacks is always copied. In a conflict,
- * source is replaced after an undo point; any other file stays, and is named.
+ * mount (include/world/container_edits.h). A file that the world lacks is always copied. In a
+ * conflict, source is replaced after an undo point; any other file stays, and is named.
  *
  * There is one choice at a time, because a transfer_filter has no context. Failures are
  * reported. */

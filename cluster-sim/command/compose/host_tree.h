@@ -40,8 +40,9 @@ const char *host_tree_pack_changes(const char *path, const char *name, struct ho
                                    struct upload *upload);
 /* Adds only the file, link or empty directory. */
 const char *host_tree_pack_one(const char *path, const char *name, struct upload *upload);
-/* Adds PATH: STATE to the object `states` for each file, parents first (include/world/container_edits.h).
- * It continues behind files that it cannot read, and then says what is wrong with the first. */
+/* Adds PATH: STATE to the object `states` for each file, parents first
+ * (include/world/container_edits.h). It continues behind files that it cannot read, and then says
+ * what is wrong with the first. */
 const char *host_tree_survey(const char *path, json_t *states);
 
 #endif

@@ -1,4 +1,5 @@
-/* Which networks services are on, and what their specs say of that (include/world/container_store.h). */
+/* Which networks services are on, and what their specs say of that
+ * (include/world/container_store.h). */
 #ifndef EIDOLON_COMMAND_COMPOSE_NETWORKS_H
 #define EIDOLON_COMMAND_COMPOSE_NETWORKS_H
 

@@ -2,9 +2,9 @@
  *
  * The world stores their records, so that a rewind, a backup and any copy of the cluster's directory
  * agree with the data. The records are {SUFFIX: RECORD}. A record is an identity (identity.h) with
- * `binds` (binds.h). The suffix ends the names of the project's data (include/world/container_store.h), so
- * replacing a project moves nothing. A project that is replaced before it has `binds` keeps its
- * `old_services`, as the report had them (runtime.h). */
+ * `binds` (binds.h). The suffix ends the names of the project's data
+ * (include/world/container_store.h), so replacing a project moves nothing. A project that is
+ * replaced before it has `binds` keeps its `old_services`, as the report had them (runtime.h). */
 #ifndef EIDOLON_COMMAND_COMPOSE_PROJECTS_H
 #define EIDOLON_COMMAND_COMPOSE_PROJECTS_H
 

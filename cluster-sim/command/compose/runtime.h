@@ -1,5 +1,5 @@
-/* Calls of the container runtime in the world (include/world/container_store.h). `what` is the command,
- * for messages. All failures are reported.
+/* Calls of the container runtime in the world (include/world/container_store.h). `what` is the
+ * command, for messages. All failures are reported.
  *
  * Its report becomes this object, which the caller frees:
  *

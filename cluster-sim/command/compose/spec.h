@@ -1,5 +1,5 @@
-/* A service's spec (include/world/container_store.h): its image's configuration, overridden by the Compose
- * file as Docker does that. */
+/* A service's spec (include/world/container_store.h): its image's configuration, overridden by the
+ * Compose file as Docker does that. */
 #ifndef EIDOLON_COMMAND_COMPOSE_SPEC_H
 #define EIDOLON_COMMAND_COMPOSE_SPEC_H
 

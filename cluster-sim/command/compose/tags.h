@@ -1,5 +1,5 @@
-/* The world's record of the image that a reference names (include/world/container_store.h). With it, `up`
- * needs neither a registry nor the cache. */
+/* The world's record of the image that a reference names (include/world/container_store.h). With
+ * it, `up` needs neither a registry nor the cache. */
 #ifndef EIDOLON_COMMAND_COMPOSE_TAGS_H
 #define EIDOLON_COMMAND_COMPOSE_TAGS_H
 

@@ -1,6 +1,6 @@
 /* Files for a world, collected as tar archives on this machine and sent when all are there. Paths
- * are absolute, or relative to the world's directory CONTAINER_STORE (include/world/container_store.h). A
- * returned string is an error text; NULL: success. */
+ * are absolute, or relative to the world's directory CONTAINER_STORE
+ * (include/world/container_store.h). A returned string is an error text; NULL: success. */
 #ifndef EIDOLON_COMMAND_COMPOSE_UPLOAD_H
 #define EIDOLON_COMMAND_COMPOSE_UPLOAD_H
 

@@ -1,8 +1,9 @@
 /* One cluster's part in `host drain` and `host resume`. Works in its directory; reports failures.
  *
  * Two drains of different nodes must not both pass, even from different workstations. So each first
- * takes a lease on every agent (include/agent/agent.h), and only then reads the status. As some agents
- * have no leases, a node is also started again if its stop turns out to have cost the quorum. */
+ * takes a lease on every agent (include/agent/agent.h), and only then reads the status. As some
+ * agents have no leases, a node is also started again if its stop turns out to have cost the
+ * quorum. */
 #ifndef EIDOLON_COMMAND_FLEET_DRAIN_NODE_H
 #define EIDOLON_COMMAND_FLEET_DRAIN_NODE_H
 

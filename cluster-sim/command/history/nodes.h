@@ -1,5 +1,5 @@
-/* Requests about restore points (include/agent/management.h), which tolerate the failure of any node.
- * Works in the cluster's directory. `what` is the command, for messages. */
+/* Requests about restore points (include/agent/management.h), which tolerate the failure of any
+ * node. Works in the cluster's directory. `what` is the command, for messages. */
 #ifndef EIDOLON_COMMAND_PAST_NODES_H
 #define EIDOLON_COMMAND_PAST_NODES_H
 

@@ -32,8 +32,8 @@ struct past {
     struct restore_point points[MOMENTS_MAX]; /* the oldest first */
 };
 
-/* Parse a node's answer to `moments` (include/agent/management.h), ignoring words and lines that a later
- * release adds. False: malformed. */
+/* Parse a node's answer to `moments` (include/agent/management.h), ignoring words and lines that a
+ * later release adds. False: malformed. */
 MUST_CHECK bool past_parse(struct past *past, const char *answer);
 
 /* Fill `past` from a list that was read from a node's disk and has passed moment_list_check. */

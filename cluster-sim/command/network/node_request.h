@@ -1,5 +1,6 @@
-/* A request to a node's management port or agent (include/agent/management.h, include/agent/agent.h), through
- * the background process. Works in the cluster's directory, and prints nothing. */
+/* A request to a node's management port or agent (include/agent/management.h,
+ * include/agent/agent.h), through the background process. Works in the cluster's directory, and
+ * prints nothing. */
 #ifndef EIDOLON_COMMAND_NETWORK_NODE_REQUEST_H
 #define EIDOLON_COMMAND_NETWORK_NODE_REQUEST_H
 

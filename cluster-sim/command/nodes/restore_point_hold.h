@@ -1,5 +1,5 @@
-/* Protects the restore point that this command reads (include/agent/management.h, `moments hold`). A
- * process has one hold at a time. Nodes that are down are passed over. If the command is killed,
+/* Protects the restore point that this command reads (include/agent/management.h, `moments hold`).
+ * A process has one hold at a time. Nodes that are down are passed over. If the command is killed,
  * the hold expires, and a temporary restore point ages like a scheduled one. Prints nothing. */
 #ifndef EIDOLON_COMMAND_NODES_RESTORE_POINT_HOLD_H
 #define EIDOLON_COMMAND_NODES_RESTORE_POINT_HOLD_H

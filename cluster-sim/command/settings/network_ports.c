@@ -1,5 +1,6 @@
-/* `eidolon network ports`: shows or replaces the world's list of open ports (include/world/open_ports.h).
- * Only the world stores it, so all administrators see the same one. */
+/* `eidolon network ports`: shows or replaces the world's list of open ports
+ * (include/world/open_ports.h). Only the world stores it, so all administrators see the same
+ * one. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* Divides the world's memory into thread stacks, the Linux layer's heap, and frames for files and
- * programs. Memory added at run time (include/abi/abi.h) becomes frames, which all parts draw on. */
+ * programs. Memory added at run time (include/abi/abi.h) becomes frames, which all parts draw
+ * on. */
 #ifndef OBJECTS_LINUX_MEMORY_BUDGET_H
 #define OBJECTS_LINUX_MEMORY_BUDGET_H
 

@@ -1,5 +1,6 @@
 /* Network namespaces (network_namespaces(7)) as processes and sockets have them. A namespace is a
- * number of objects/network/netns/netns.h; include/world/container_network.h connects it to the world. */
+ * number of objects/network/netns/netns.h; include/world/container_network.h connects it to the
+ * world. */
 #ifndef OBJECTS_LINUX_SOCKETS_NET_NAMESPACE_H
 #define OBJECTS_LINUX_SOCKETS_NET_NAMESPACE_H
 

@@ -1,5 +1,5 @@
-/* Decodes and validates an image's index (include/world/container_index.h) in memory. No name that it
- * returns leads out of its directory. Called by rootfs.c. */
+/* Decodes and validates an image's index (include/world/container_index.h) in memory. No name that
+ * it returns leads out of its directory. Called by rootfs.c. */
 #ifndef EIDOLON_PROGRAMS_CONTAINER_INDEX_READER_H
 #define EIDOLON_PROGRAMS_CONTAINER_INDEX_READER_H
 

@@ -1,5 +1,6 @@
-/* A container's own log (include/world/container_store.h), which its supervisor writes. Unlike the unit's
- * log, it has times, is the same under either service manager, and ends with the container. */
+/* A container's own log (include/world/container_store.h), which its supervisor writes. Unlike the
+ * unit's log, it has times, is the same under either service manager, and ends with the
+ * container. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_OUTPUT_H
 #define OBJECTS_PROGRAMS_CONTAINER_OUTPUT_H
 

@@ -1,4 +1,5 @@
-/* Which image each reference names (include/world/container_store.h). A tag has the form of a spec. */
+/* Which image each reference names (include/world/container_store.h). A tag has the form of a
+ * spec. */
 #ifndef OBJECTS_PROGRAMS_CONTAINER_TAGS_H
 #define OBJECTS_PROGRAMS_CONTAINER_TAGS_H
 

@@ -1,4 +1,5 @@
-/* `relay serve` is the service. `relay control` passes it one request (include/world/object_links.h). */
+/* `relay serve` is the service. `relay control` passes it one request
+ * (include/world/object_links.h). */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>

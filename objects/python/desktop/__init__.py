@@ -1,4 +1,4 @@
-"""desktop: what browsers see of the world, and change in it. README: objects/python/desktop/README.md
+"""desktop: what browsers see of the world, and change in it. See README.md.
 
 The world's server for browsers owns their sockets and calls `serve(browser)` in a thread of its
 own. `browser` offers:

@@ -29,7 +29,7 @@ NAME_MAX = 24  # of a session: `-2` fits behind it
 # Of inotify: names in a folder; and its files, too. Each watch adds to the last, and tells once.
 OF_NAMES, OF_FILES = 0xA0000FC0, 0xA0000FC6
 ORDINARY_USERS = range(1000, 60000)  # Debian Policy, 9.2.2
-BOUND_AS = (".object-", ".eidolon-")  # temporary names of sockets: objects/python/rpc, objects/programs/libeidolon
+BOUND_AS = (".object-", ".eidolon-")  # temporary names of sockets, by rpc and libeidolon
 WORDS_BYTES_MAX = 400  # of a program's arguments
 
 

@@ -1,5 +1,5 @@
-/* Configures an uploaded root file system (include/world/system_settings.h) and boots it (boot.h). One
- * without settings is left unchanged and is not booted. */
+/* Configures an uploaded root file system (include/world/system_settings.h) and boots it (boot.h).
+ * One without settings is left unchanged and is not booted. */
 #ifndef OBJECTS_WORLD_BOOT_ARRIVAL_H
 #define OBJECTS_WORLD_BOOT_ARRIVAL_H
 

@@ -1,5 +1,5 @@
-/* Keeps the list of open ports (include/world/open_ports.h) in the root file system, so that it survives
- * a cold reboot. Never blocks. */
+/* Keeps the list of open ports (include/world/open_ports.h) in the root file system, so that it
+ * survives a cold reboot. Never blocks. */
 #ifndef OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H
 #define OBJECTS_WORLD_SERVICES_OPEN_PORTS_FILE_H
 

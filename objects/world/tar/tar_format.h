@@ -71,7 +71,8 @@ struct tar_metadata {
     uint32_t attributes; /* count of unsupported ones */
 };
 
-/* A clone (include/world/tar_extensions.h) has its pages as one piece, their source as `next_extent`. */
+/* A clone (include/world/tar_extensions.h) has its pages as one piece, their source as
+ * `next_extent`. */
 struct tar_member {
     struct tar_metadata metadata;
     enum tar_kind kind;

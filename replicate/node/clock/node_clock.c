@@ -1,5 +1,5 @@
-/* Clock synchronization (replicate/world/clock/clocks.h): sends and handles clock notes, and tracks the
- * node's own real time. */
+/* Clock synchronization (replicate/world/clock/clocks.h): sends and handles clock notes, and tracks
+ * the node's own real time. */
 #include <string.h>
 
 #include "consensus/group_roster.h"

@@ -1,5 +1,5 @@
-/* Nodes share when the world was last available (replicate/world/clock/world_outage.h), because an idle
- * world has no epochs that could record it. Nothing is sent for a world without a limit. */
+/* Nodes share when the world was last available (replicate/world/clock/world_outage.h), because an
+ * idle world has no epochs that could record it. Nothing is sent for a world without a limit. */
 #ifndef EIDOLON_REPLICATE_NODE_OUTAGE_H
 #define EIDOLON_REPLICATE_NODE_OUTAGE_H
 

@@ -1,7 +1,7 @@
 /* The checks of a node's RAM, and the condition `memory-errors`. A part of struct node.
  *
- * The image finds the errors (replicate/world/image/image.h). This module drives its scrub, reports what
- * it finds, and restarts the node if a page cannot be read again. The last words carry the
+ * The image finds the errors (replicate/world/image/image.h). This module drives its scrub, reports
+ * what it finds, and restarts the node if a page cannot be read again. The last words carry the
  * condition over that restart. A requested scrub that finds nothing clears it. */
 #ifndef EIDOLON_REPLICATE_NODE_MEMORY_H
 #define EIDOLON_REPLICATE_NODE_MEMORY_H

@@ -61,8 +61,8 @@ enum clock_source { CLOCK_SOURCE_NONE, CLOCK_SOURCE_HARDWARE, CLOCK_SOURCE_SERVE
 /* After 2110. */
 #define CLOCK_REAL_NS_MAX (1ull << 62)
 
-/* Has the wall clock been set since all nodes were off (replicate/node/clock/node_wall_clock.h)? Numbers
- * are part of the protocol. */
+/* Has the wall clock been set since all nodes were off (replicate/node/clock/node_wall_clock.h)?
+ * Numbers are part of the protocol. */
 enum wall_state { WALL_SET, WALL_AWAITS_SERVER, WALL_UNSET };
 
 /* The wire format of a clock message, little-endian. */

@@ -5,7 +5,8 @@
  *   1. No clock steps back. Each reading belongs to an epoch, and a node that resumes it starts no
  *      earlier than its record. Only the owner steps the wall clock back.
  *   2. The monotonic clock includes each outage, to 10 ms, while one node that knew it stays on:
- *      all nodes track it (replicate/world/clock/clocks.h), and pass it to those that return. These lack
+ *      all nodes track it (replicate/world/clock/clocks.h), and pass it to those that return. These
+ * lack
  *      the delay of the fastest note that has reached them, which no node can measure alone.
  *   3. While all nodes are off it pauses, with all its timers. For an idle world the pause begins
  *      at its last epoch, as nothing later was recorded.

@@ -7,7 +7,8 @@
  *
  * Invariants:
  *   1. No epoch is made to record that time. It is stored with those that are made anyway, and the
- *      nodes share it (replicate/node/clock/node_outage.h). A new leader takes the later of the two.
+ *      nodes share it (replicate/node/clock/node_outage.h). A new leader takes the later of the
+ * two.
  *   2. Neither copy passes an outage before the epoch that counts it. So a leader that fails early
  *      leaves the whole outage to the next one. */
 #ifndef EIDOLON_REPLICATE_WORLD_OUTAGE_H

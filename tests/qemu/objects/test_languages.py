@@ -95,7 +95,8 @@ class Languages(lab.TestCase):
         """With the files of Debian's gcc, pkgconf and libjansson-dev."""
         for source in c_objects.COUNTER, c_objects.CALLER:
             shutil.copy(source, self.app)
-        headers = system_files.said("/usr/bin/gcc", "-M", f"{ROOT}/objects/programs/libeidolon/eidolon.h")
+        headers = system_files.said("/usr/bin/gcc", "-M",
+                                    f"{ROOT}/objects/programs/libeidolon/eidolon.h")
         cluster = self.start(runtimes.gcc() | files(
             "/usr/bin/pkg-config", *(word for word in headers.split() if word.startswith("/usr/")),
             f"{LIBRARIES}/libjansson.so*", f"{LIBRARIES}/pkgconfig/jansson.pc"))

@@ -1,6 +1,6 @@
-/* A world with programs beside its own code, and as much of a node as kernel/user/programs.c asks: the real
- * cache of address spaces (kernel/memory/space.c) over plain memory, and a processor that only looks up
- * addresses. For unit tests and the fuzz target. */
+/* A world with programs beside its own code, and as much of a node as kernel/user/programs.c asks:
+ * the real cache of address spaces (kernel/memory/space.c) over plain memory, and a processor that
+ * only looks up addresses. For unit tests and the fuzz target. */
 #ifndef EIDOLON_TESTS_PROGRAMS_WORLD_H
 #define EIDOLON_TESTS_PROGRAMS_WORLD_H
 

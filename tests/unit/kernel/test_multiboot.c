@@ -1,5 +1,5 @@
-/* What a boot loader tells (kernel/boot/boot_info.h, kernel/boot/multiboot.h): taken if it is whole, refused
- * if it reaches out of its table. */
+/* What a boot loader tells (kernel/boot/boot_info.h, kernel/boot/multiboot.h): taken if it is
+ * whole, refused if it reaches out of its table. */
 #include <string.h>
 
 /* NOLINTBEGIN(bugprone-suspicious-include): metal code is in no host library */

@@ -1,5 +1,6 @@
-/* What the kernel does for programs beside a world's own code (kernel/user/programs.h): whatever stands in
- * the world's tables, a program gets at most what they say and nothing of anybody else. */
+/* What the kernel does for programs beside a world's own code (kernel/user/programs.h): whatever
+ * stands in the world's tables, a program gets at most what they say and nothing of anybody
+ * else. */
 #include <string.h>
 
 #include "include/abi/defects.h"

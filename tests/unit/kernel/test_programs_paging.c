@@ -1,4 +1,5 @@
-/* kernel/user/programs.h when pages are not resident: a missing frame never means zeros or a bad address. */
+/* kernel/user/programs.h when pages are not resident: a missing frame never means zeros or a bad
+ * address. */
 #include <string.h>
 
 #include "include/abi/defects.h"

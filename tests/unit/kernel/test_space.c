@@ -1,5 +1,5 @@
-/* The processor's tables for the address spaces of a world's programs (kernel/memory/space.h): held against a
- * plain list of what was shown, through random orders of all that can happen. */
+/* The processor's tables for the address spaces of a world's programs (kernel/memory/space.h): held
+ * against a plain list of what was shown, through random orders of all that can happen. */
 #include <stdlib.h>
 #include <string.h>
 

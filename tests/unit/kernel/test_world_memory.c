@@ -1,5 +1,5 @@
-/* The frame pool and the world's own page tables (kernel/memory/world_memory.h), over RAM in three pieces
- * and a processor with a TLB. */
+/* The frame pool and the world's own page tables (kernel/memory/world_memory.h), over RAM in three
+ * pieces and a processor with a TLB. */
 #include <stdlib.h>
 
 #include "tests/unit/support/test.h"

@@ -1,4 +1,5 @@
-/* kernel/user/ymm.inc on this machine's processor. The emulator does not track whether AVX is in use. */
+/* kernel/user/ymm.inc on this machine's processor. The emulator does not track whether AVX is in
+ * use. */
 
 #include "kernel/user/fpu_image.h"
 #include "kernel/user/user.h"

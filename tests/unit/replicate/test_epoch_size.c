@@ -1,4 +1,5 @@
-/* replicate/world/epoch/epoch_size.h: when an epoch grows, and how a large one is captured and applied. */
+/* replicate/world/epoch/epoch_size.h: when an epoch grows, and how a large one is captured and
+ * applied. */
 #include <string.h>
 
 #include "include/abi/backlog.h"

@@ -1,4 +1,5 @@
-/* replicate/world/image/lookahead.h and its users, with jobs that run late, in any order, or never. */
+/* replicate/world/image/lookahead.h and its users, with jobs that run late, in any order, or
+ * never. */
 #include <stdlib.h>
 #include <string.h>
 

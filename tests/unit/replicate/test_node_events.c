@@ -1,5 +1,5 @@
-/* What nodes tell a person of what happened (replicate/node/health/node_events.c), on whole nodes in
- * virtual time: each thing once, with its time of day, by the node that knows it. */
+/* What nodes tell a person of what happened (replicate/node/health/node_events.c), on whole nodes
+ * in virtual time: each thing once, with its time of day, by the node that knows it. */
 #include <stdio.h>
 #include <string.h>
 

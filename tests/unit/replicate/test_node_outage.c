@@ -1,4 +1,5 @@
-/* The measurement of outages (replicate/world/clock/world_outage.h), on whole nodes in virtual time. */
+/* The measurement of outages (replicate/world/clock/world_outage.h), on whole nodes in virtual
+ * time. */
 #include <string.h>
 
 #include "replicate/world/world_internal.h"

@@ -47,7 +47,8 @@ TEST(test_checkpoint_writes_only_what_changed, store_set_up, store_tear_down)
     }
 }
 
-/* A word of the page makes its hash forget what stands before it (replicate/world/image/page_check.h). */
+/* A word of the page makes its hash forget what stands before it
+ * (replicate/world/image/page_check.h). */
 TEST(test_checkpoint_has_a_change_that_the_hash_does_not_tell, store_set_up, store_tear_down)
 {
     const uint64_t blinding = 0xc2b2ae3d27d4eb4full;

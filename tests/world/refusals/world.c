@@ -1,4 +1,5 @@
-/* A world that makes valid and invalid kernel calls and checks each result against include/abi/abi.h.
+/* A world that makes valid and invalid kernel calls and checks each result against
+ * include/abi/abi.h.
  *
  * It stops itself with the reason "all results are right", or with the first call whose result is
  * not. The same image runs under world_run and on a node. */

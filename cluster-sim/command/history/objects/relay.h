@@ -1,5 +1,5 @@
-/* Requests to the relay of object links in a world (include/world/object_links.h). `what` is the command,
- * for messages. Failures are reported. */
+/* Requests to the relay of object links in a world (include/world/object_links.h). `what` is the
+ * command, for messages. Failures are reported. */
 #ifndef EIDOLON_COMMAND_OBJECTS_RELAY_H
 #define EIDOLON_COMMAND_OBJECTS_RELAY_H
 

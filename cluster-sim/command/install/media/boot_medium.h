@@ -36,8 +36,8 @@ struct boot_medium {
 /* FAILED: reported; nothing is left behind. */
 MUST_CHECK enum outcome boot_medium_write(const struct boot_medium *medium);
 
-/* Set script and modules to those of the installer (include/agent/installer.h). That script boots an
- * installed disk if there is one, unless Tab is pressed. */
+/* Set script and modules to those of the installer (include/agent/installer.h). That script boots
+ * an installed disk if there is one, unless Tab is pressed. */
 void boot_medium_set_installer(struct boot_medium *medium);
 
 #endif

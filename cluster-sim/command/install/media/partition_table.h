@@ -1,4 +1,5 @@
-/* Places the partitions of an installed disk, and encodes its table (include/disk/gpt.h). No I/O. */
+/* Places the partitions of an installed disk, and encodes its table (include/disk/gpt.h). No
+ * I/O. */
 #ifndef EIDOLON_COMMAND_MEDIA_PARTITION_TABLE_H
 #define EIDOLON_COMMAND_MEDIA_PARTITION_TABLE_H
 

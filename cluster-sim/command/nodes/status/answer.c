@@ -1,5 +1,5 @@
-/* Parses a node's answer to `status` (include/agent/management.h). Unknown lines and keys are ignored,
- * and a missing or malformed value is empty or 0. */
+/* Parses a node's answer to `status` (include/agent/management.h). Unknown lines and keys are
+ * ignored, and a missing or malformed value is empty or 0. */
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>

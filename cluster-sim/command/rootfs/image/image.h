@@ -42,8 +42,8 @@ const char *oci_image_fetch(const char *reference, const char *directory, enum i
 /* After oci_image_fetch: its registry did not answer, so it failed or came from the cache. */
 bool oci_image_met_outage(const struct oci_image *image);
 
-/* Verify the layers, and write the layer files and the index (include/world/container_index.h). They
- * last until oci_image_free. A second call does nothing. */
+/* Verify the layers, and write the layer files and the index (include/world/container_index.h).
+ * They last until oci_image_free. A second call does nothing. */
 const char *oci_image_unpack(struct oci_image *image);
 
 /* Verify the layers, and append the root file system to `tar`. Not after oci_image_unpack. */

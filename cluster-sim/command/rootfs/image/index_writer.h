@@ -1,4 +1,5 @@
-/* Encodes an image's flattened tree as its index (include/world/container_index.h). Errors: scratch.h. */
+/* Encodes an image's flattened tree as its index (include/world/container_index.h). Errors:
+ * scratch.h. */
 #ifndef EIDOLON_COMMAND_ROOTFS_IMAGE_INDEX_WRITER_H
 #define EIDOLON_COMMAND_ROOTFS_IMAGE_INDEX_WRITER_H
 

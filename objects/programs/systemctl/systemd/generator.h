@@ -7,7 +7,8 @@
 #define GENERATOR_OF_UNITS_PATH "/run/systemd/system-generators/" GENERATOR_OF_UNITS
 #define GENERATOR_OF_VARIABLES "90-eidolon"
 
-/* Masks, drop-ins and the unit of systemd/watch.h, into these directories (systemd.generator(7)). */
+/* Masks, drop-ins and the unit of systemd/watch.h, into these directories
+ * (systemd.generator(7)). */
 int generator_write_units(const char *normal, const char *late);
 
 /* The variables of SERVICES_ENVIRONMENT (systemd.environment-generator(7)). */
