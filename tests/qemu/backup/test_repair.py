@@ -59,6 +59,8 @@ class Repair(TestCase):
                    "node 3 votes, and knows of the lost page", large_files.patience_s(MIB))
         self.assertExit(clone.try_command("status"), DEGRADED)
         clone.command("shell", "--", "rm", "/cold")
+        for point in clone.moments():  # that of `start` has the page, too
+            clone.command("history", "drop", point["number"])
         self.assertExit(clone.try_command("scrub"), OK)
         self.assertExit(clone.try_command("status"), OK)
 
