@@ -91,7 +91,6 @@
  *
  *   has PATH                                   of the store
  *   undo MARK
- *   lacks networks                             the world's code has no BRIDGE_ISOLATE
  *   free BYTES */
 #ifndef EIDOLON_CONTAINER_STORE_H
 #define EIDOLON_CONTAINER_STORE_H
@@ -109,7 +108,6 @@
 /* Exit codes of the runtime. `exec` returns that of its program, or one of Docker's. */
 enum {
     CONTAINER_TIMED_OUT = 5,
-    CONTAINER_WORLD_IS_OLD = 7, /* it lacks PID or network namespaces */
     CONTAINER_FAILED = 125,
     CONTAINER_CANNOT_EXECUTE = 126,
     CONTAINER_NO_PROGRAM = 127,

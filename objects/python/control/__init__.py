@@ -19,5 +19,5 @@ from .server import modbus_server
 from .tasks import status, task
 from .trends import trend
 
-# `eidolon upgrade` replaces a lower one. With each change, raise it here and in upgrade_control.c.
+# The command of the previous release replaces a module without it.
 _REVISION = 1
