@@ -36,8 +36,8 @@ struct user_registers {
 
 static_assert(offsetof(struct user_registers, fs_base) == 144, "kernel/user/user.S");
 static_assert(offsetof(struct user_registers, ymm_high) == 304, "kernel/user/ymm.inc");
-static_assert(offsetof(struct user_registers, space) == 232, "as docs/formats.md has it");
-static_assert(offsetof(struct user_registers, keys) == 240, "as docs/formats.md has it");
+static_assert(offsetof(struct user_registers, space) == 232, "stored worlds have it there");
+static_assert(offsetof(struct user_registers, keys) == 240, "stored worlds have it there");
 static_assert(offsetof(struct user_registers, watch_used_ns) == 280, "as world_record.h has it");
 static_assert(offsetof(struct user_registers, fpu) == 512, "fxsave needs 16-byte alignment");
 static_assert(sizeof(struct user_registers) == 1024, "the block of the world record");

@@ -297,7 +297,7 @@ static void test_sizes_erase_only_a_store_that_cannot_grow(void **state)
 
 static void test_sizes_carry_the_cores(void **state)
 {
-    enum { BYTE = 348 }; /* docs/formats.md */
+    enum { BYTE = 348 }; /* in the boot module */
     size_t bytes;
     (void)state;
     struct agent_change change = plan_sizes(32, 0, 128);
