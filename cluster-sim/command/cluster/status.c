@@ -4,6 +4,7 @@
 #include "cluster-sim/command/agent/node_status.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/client/status_ask.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/nodes/status/status.h"
@@ -41,6 +42,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     status_keys_derive(cluster, &status);
     status_operation_derive(cluster, &status);
     status_sizes_derive(cluster, &status);
+    cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here()) {
         status_world_ask(cluster, &status);

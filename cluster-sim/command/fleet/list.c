@@ -15,6 +15,7 @@
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/fleet/host_name.h"
+#include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/state/origin.h"
 #include "cluster-sim/command/state/placement.h"
@@ -77,6 +78,7 @@ static void fill_row(const struct registry *registry, struct row *row, const cha
     status_keys_derive(&row->cluster, &status);
     status_operation_derive(&row->cluster, &status);
     status_sizes_derive(&row->cluster, &status);
+    cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     FOR_EACH_NODE (node, row->cluster.members) {
         row->nodes_up += status.nodes[node].state == NODE_UP;

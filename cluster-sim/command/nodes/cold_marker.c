@@ -25,6 +25,16 @@ bool cold_marker_find(unsigned leader, struct cold_marker *marker)
     return status == STATUS_OK || status == STATUS_INVALID; /* a release without restore points */
 }
 
+void cold_marker_complete_status(struct cluster_status *status)
+{
+    struct node_status *leader = &status->nodes[status->leader];
+    struct cold_marker marker;
+    if (strverscmp(leader->release, "0.10") >= 0 && strverscmp(leader->release, "0.14.2") < 0 &&
+        cold_marker_find(status->leader, &marker)) {
+        leader->past.cold_point = marker.number;
+    }
+}
+
 enum outcome cold_marker_require_none(const struct cluster *cluster)
 {
     static struct cluster_status status;

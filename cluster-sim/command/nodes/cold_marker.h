@@ -15,6 +15,9 @@ struct cold_marker {
 /* Ask the leader. Prints nothing. False: it does not answer. */
 MUST_CHECK bool cold_marker_find(unsigned leader, struct cold_marker *marker);
 
+/* Set the leader's `past.cold_point` if its release does not report that. */
+void cold_marker_complete_status(struct cluster_status *status);
+
 /* For a world without files. FAILED: it waits for those of a cold reboot; reported. */
 MUST_CHECK enum outcome cold_marker_require_none(const struct cluster *cluster);
 
