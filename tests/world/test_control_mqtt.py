@@ -115,7 +115,7 @@ class ReadingTest(MqttTest):
     def setUp(self):
         super().setUp()
         self.run_source(
-            "site, taken = connect(client='tank'), []\n"
+            "site, taken = connect(client='tank', bad_ms=600000), []\n"
             "level = site.value('tank/set', 500, low=0, high=1000)\n"
             "moves = site.commands('tank/moves')\n"
             "@control.task(20)\ndef scan(t): taken.extend(moves.take())"
@@ -179,6 +179,7 @@ class ReadingTest(MqttTest):
         self.wait_value("taken", "['on', 'on', 'off']")
 
     def test_commands_wait_at_the_broker_for_a_client_that_is_away(self):
+        self.run_source("control.outage.OUTAGE_MS = 600000")  # a busy machine makes no outage
         self.broker.end()
         self.wait_value("site.quality == 'good'", "False")
         self.world.command("hold")

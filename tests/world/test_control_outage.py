@@ -1,9 +1,11 @@
 """The module `control` after a long pause of the world: nothing from before it drives the plant."""
 
+import subprocess
+
 from coupler import INPUTS, OUTPUTS, Coupler
 from test_control import TANK, ControlTest
 from test_control_mqtt import MqttTest
-from world import World, WorldTest, wait_until
+from world import DEADLINE_S, World, WorldTest, wait_until
 
 PUMP = """
 import control
@@ -172,3 +174,76 @@ def scan(t): seen.append((t.outages, site.quality))
         self.wait_value("seen[-1], site.error", "((1, 'good'), None)")
         self.assertEqual(self.world.value("[one for one in seen if one[0]][0]"), "(1, 'bad')")
         self.assertEqual(self.world.value("moves.take(), site.dropped['moves'][0]"), "([], 1)")
+
+
+class KeptCommandsTest(MqttTest):
+    COUNT = 50  # mosquitto sends 20, and the others as those are acknowledged
+    PROGRAM = f"""
+{PATIENT}
+import _thread
+gate, talk = _thread.allocate_lock(), control.mqtt_connection.Connection.talk
+def waits(connection):
+    with gate: pass
+    talk(connection)
+control.mqtt_connection.Connection.talk = waits
+gate.acquire()
+site, taken = connect(client="tank", keep_alive=60000, bad_ms=50000), []
+level, moves = site.value("set", 500), site.commands("moves")
+@control.task(20)
+def scan(t): taken.extend(moves.take())
+"""
+
+    def connect_and_lose(self):
+        self.run_source(self.PROGRAM + "gate.release()")
+        self.wait_value("site.quality", "'good'")
+        self.run_source("gate.acquire()")
+        self.broker.end()
+        self.wait_value("site.error is not None")
+        self.broker.start()
+
+    def publish(self):
+        self.broker.publish("moves", *[f"{number} open {number}" for number in range(self.COUNT)])
+        self.broker.publish("set", 600)
+
+    def assert_dropped(self):
+        self.wait_value("level.value, site.quality", "(600, 'good')")
+        self.broker.publish("moves", f"{self.COUNT} close")
+        self.wait_value("taken[-1:]", "['close']")
+        self.assertEqual(
+            self.world.value("taken, site.dropped['moves'][0], control.status()['! DROPPED']"),
+            repr((["close"], self.COUNT, {"moves": f"open {self.COUNT - 1}"})))
+
+    def test_outage_drops_the_commands_and_keeps_the_set_point(self):
+        self.connect_and_lose()
+        self.publish()
+        self.world.command(f"off {LONG_MS}")
+        self.run_source("gate.release()")
+        self.assert_dropped()
+
+    def test_outage_that_the_connection_survives_does_so(self):
+        self.run_source(self.PROGRAM + "gate.release()")
+        self.wait_value("site.quality", "'good'")
+        self.run_source(
+            "def waits(connection, receive=control.mqtt_connection.Connection._receive):\n"
+            "    with gate: receive(connection)\n"
+            "control.mqtt_connection.Connection._receive = waits; gate.acquire()")
+        self.publish()
+        self.world.command(f"stand {LONG_MS}")
+        self.run_source("gate.release()")
+        self.assert_dropped()
+        self.assertEqual(self.broker.log().count(" as tank ("), 1)
+
+    def test_disconnection_beyond_bad_ms_does_so(self):
+        self.connect_and_lose()
+        self.publish()
+        self.world.command("forward 51000")
+        self.run_source("gate.release()")
+        self.assert_dropped()
+        self.assertEqual(self.world.value("scan.outages"), "0")
+
+    def test_first_connection_to_an_earlier_programs_session_does_so(self):
+        subprocess.run(self.broker.command("sub", "-i", "tank", "-c", "-E", "-t", "moves", "-t",
+                                           "set"), check=True, timeout=DEADLINE_S)
+        self.publish()
+        self.run_source(self.PROGRAM + "gate.release()")
+        self.assert_dropped()

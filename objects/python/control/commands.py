@@ -36,7 +36,7 @@ class Commands:
         self._returned = 0  # so many of the first that are ready were taken by a scan that raised
         self._taken: "list[Any]" = []  # by the scan that runs
         self._outages = self._ready_outages = outages.look()  # when those arrived, and were ready
-        self._expired: "list[Any]" = []  # arrived before an outage; not reported yet
+        self._expired: "list[Any]" = []  # sent before an outage ended; not reported yet
 
     def take(self) -> "list[Any]":
         """The commands that came until this scan began: numbers, or tuples of several words."""
@@ -53,8 +53,9 @@ class Commands:
     def overlaps(self, at: int, count: int) -> bool:
         return at < self.at + 1 + self.words and self.at < at + count
 
-    def receive(self, words: "tuple[Any, ...]") -> int:
-        """What becomes of a client's command. The caller holds the image's lock."""
+    def receive(self, words: "tuple[Any, ...]", sent_outages: int | None = None) -> int:
+        """What becomes of a client's command. The caller holds the image's lock. `sent_outages`:
+        their count at the earliest time at which it can have been sent; None: it is new."""
         if self._last is not None:
             ahead = words[0] - self._last[0] & 65535
             if ahead == 0 and words == self._last:
@@ -65,7 +66,8 @@ class Commands:
         if len(self._expired) + len(self._arrived) + len(self._ready) >= self._waiting_max:
             return BUSY
         self._last = words
-        self._arrived.append(words[1] if self.words == 1 else words[1:])
+        queue = self._arrived if sent_outages in (None, self._outages) else self._expired
+        queue.append(words[1] if self.words == 1 else words[1:])
         return TAKEN
 
     def _expire_arrived(self) -> None:
@@ -79,8 +81,8 @@ class Commands:
         if self._arrived or self._ready or self._expired:
             self._expire_arrived()
             if self._ready_outages != self._outages:
-                expired, self._ready, self._returned = self._ready + self._expired, [], 0
-                self._expired = []
+                expired, self._ready, self._returned = self._ready, [], 0
+            expired, self._expired = expired + self._expired, []
         self._ready_outages = self._outages
         for command in expired:
             report_dropped(self.name, command)

@@ -6,11 +6,15 @@ when it ends; scans never wait for it.
 
 What the broker has an acknowledgement of is committed, as all that leaves the world. So it may
 forget the message, whichever machine dies next.
+
+Messages have no age. After an outage, or a disconnection of more than `bad_ms`, all count as old
+until the broker has sent what it kept (mqtt_connection.py). Old commands are dropped.
 """
 
 from __future__ import annotations
 
 import _thread
+import math
 import time
 
 import _control
@@ -37,6 +41,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _UNHEARD = "not received since an outage"
+_BEHIND = -1  # no count of outages: the broker has kept messages for too long
 
 _brokers: "dict[Any, Broker]" = {}
 
@@ -56,7 +61,8 @@ class Broker:
         self.outbox, self.bell = Outbox(), Bell()
         self.unread: "list[bytes]" = []  # topics that the broker was not asked for yet
         self.waits_from_ms: Any = now_ms()  # for an answer; None: it does not
-        self.heard_outages = outages.look()  # their count when the last answered ping was sent
+        self.heard_outages = outages.look()  # their count when the broker last had nothing kept
+        self._lost_ms: Any = -math.inf  # since when there is no connection; None: there is one
         self._standstill = Standstill()
         self._topics: "dict[bytes, Any]" = {}
         self._lock = _thread.allocate_lock()  # held for what topics told
@@ -182,6 +188,8 @@ class Broker:
     def _lose(self) -> None:
         if self.waits_from_ms is None:
             self.waits_from_ms = now_ms()
+        if self._lost_ms is None:
+            self._lost_ms = self.waits_from_ms
 
     def client_name(self) -> bytes:
         """A world that was restored from a backup is another client than the first one, if nobody
@@ -191,9 +199,12 @@ class Broker:
             self._history = eidolon.restored()
         return self._client
 
-    def begin(self) -> None:
-        """The broker has accepted the connection."""
-        self.error = None
+    def begin(self, has_session: bool) -> None:
+        """The broker has accepted the connection. `has_session`: it may have kept messages."""
+        if has_session and self._lost_ms is not None:
+            if now_ms() - self._lost_ms > self.settings[-1]:
+                self.heard_outages = _BEHIND
+        self.error = self._lost_ms = None
         self.unread = list(self._topics)
         self._is_told = self._is_told or not self.unread
         self.outbox.begin()
@@ -213,7 +224,7 @@ class Broker:
         reason = "longer than %d bytes" % MESSAGE_BYTES_MAX
         if message is not None:
             with self._lock:
-                reason = known.arrive(message, first)
+                reason = known.arrive(message, first, self.heard_outages)
         if reason is not None:
             self._drop(known.topic, reason)
 

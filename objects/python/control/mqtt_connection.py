@@ -2,6 +2,11 @@
 
 A connection whose broker owes an answer and says nothing for too long is given up, and so is one
 whose broker sends what is not MQTT. What was said and read stays with the Broker (mqtt.py).
+
+Pings find the end of what a broker has kept. A broker sends only a window of unacknowledged
+messages, of unknown size. Each ping follows the acknowledgements of all that has come, so the
+messages between it and its answer are those in that window. If there are none, or fewer than at an
+earlier ping, the window was not full, and nothing waits behind it.
 """
 
 from __future__ import annotations
@@ -48,7 +53,10 @@ class Connection:
         self._acknowledgements: "list[bytes]" = []
         self._is_accepted = False
         self._subscribed: "dict[int, Any]" = {}  # topics without an answer yet, by number
-        self._pings: "list[int]" = []  # without an answer yet: the count of outages at each
+        self._received = 0  # messages that need an acknowledgement
+        # Without an answer yet: the count of outages at each, and `_received`.
+        self._pings: "list[tuple[int, int]]" = []
+        self._window = 0  # the most messages that came between a ping and its answer
         self._ping_ms = 0  # when the next one is due
 
     def talk(self) -> None:
@@ -137,11 +145,11 @@ class Connection:
             number = self._broker.outbox.lend_number()
             self._subscribed[number] = topics
             packets.append(subscribe(number, topics))
-        # After an outage, the answer comes behind all that the broker has kept meanwhile.
         count = outages.look()
-        if now_ms() >= self._ping_ms or count not in (self._broker.heard_outages, *self._pings):
+        asked = [self._broker.heard_outages] + [ping[0] for ping in self._pings]
+        if now_ms() >= self._ping_ms or count not in asked:
             self._ping_ms = now_ms() + self._keep_alive_s * 1000 // 3
-            self._pings.append(count)
+            self._pings.append((count, self._received))
             packets.append(PINGREQ)
         packets.append(self._broker.outbox.take())
         self._account(False)
@@ -168,11 +176,12 @@ class Connection:
             topic, message, number = published(first, body)
             self._broker.arrive(topic, message if is_whole else None, first)
             if number:
+                self._received += 1
                 self._acknowledgements.append(acknowledge(number))
         elif first == PUBACK and len(body) == 2:
             self._broker.outbox.acknowledge(body[0] << 8 | body[1])
         elif first == PINGRESP and not body and self._pings:
-            self._broker.heard_outages = self._pings.pop(0)
+            self._take_ping_answer()
         elif first == SUBACK and len(body) > 2:
             topics = self._subscribed.pop(body[0] << 8 | body[1], [])
             self._broker.outbox.return_number(body[0] << 8 | body[1])
@@ -182,6 +191,13 @@ class Connection:
         else:
             raise not_mqtt()
 
+    def _take_ping_answer(self) -> None:
+        count, received_before = self._pings.pop(0)
+        in_flight = self._received - received_before
+        if in_flight == 0 or in_flight < self._window:
+            self._broker.heard_outages = count
+        self._window = max(self._window, in_flight)
+
     def _accept(self, first: int, body: bytes) -> None:
         if first != CONNACK or len(body) != 2:
             raise not_mqtt()
@@ -189,4 +205,4 @@ class Connection:
             raise OSError("the broker refuses: " + REFUSALS.get(body[1], "code %d" % body[1]))
         self._is_accepted = True
         self._ping_ms = now_ms() + self._keep_alive_s * 1000 // 3
-        self._broker.begin()
+        self._broker.begin(has_session=bool(body[0] & 1))

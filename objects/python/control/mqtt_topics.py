@@ -47,8 +47,9 @@ class Value:
         if kind != self._kind:
             self._kind, self.value, self._arrived = kind, first, None
 
-    def arrive(self, message: bytes, first: int) -> Any:
-        """Why the message is refused; None: it is not. `first`: the packet's first byte."""
+    def arrive(self, message: bytes, first: int, sent_outages: int) -> Any:
+        """Why the message is refused; None: it is not. `first`: the packet's first byte.
+        `sent_outages`: see `Commands.receive`; the last set point holds however old it is."""
         try:
             text = str(message, "utf-8")
             if self._kind is str:
@@ -93,7 +94,7 @@ class TopicCommands(Commands):
     def change(self, numbered: bool) -> None:
         self._is_numbered = numbered
 
-    def arrive(self, message: bytes, first: int) -> Any:
+    def arrive(self, message: bytes, first: int, sent_outages: int) -> Any:
         """As a Value's."""
         if first & RETAIN:
             return "a retained command may be an old one"
@@ -107,7 +108,7 @@ class TopicCommands(Commands):
             if not (told.isdigit() and len(told) <= 5 and int(told) <= 65535 and command):
                 return "%r is not a number up to 65535, and a command" % message[:NUMBER_BYTES_MAX]
             number = int(told)
-        became = self.receive((number, command))
+        became = self.receive((number, command), sent_outages)
         if became == BUSY:
             return "%d commands wait for a scan" % MESSAGES_MAX
         if became == OLD:
