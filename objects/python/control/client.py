@@ -11,6 +11,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
+_UNSUPPORTED = 1, 2, 3  # exceptions: illegal function, data address, data value
+
 
 class Refusal(Exception):
     """The device has answered that it will not; the code is the protocol's."""
@@ -64,6 +66,13 @@ class Client:
             raise self._lie("the device returned the wrong number of bits")
         return [bool(told[2 + at // 8] >> at % 8 & 1) for at in range(count)]
 
+    def probe(self, function: int, address: int) -> None:
+        """Raises unless the device answers a read. It may not support one, and say so."""
+        told = self._transact(struct.pack(">BHH", function, address, 1))
+        if told[0] & 128 and told[1] not in _UNSUPPORTED:
+            self.lies = True
+            raise Refusal("exception %d" % told[1])
+
     def write(self, address: int, words: "list[int]") -> None:
         head = struct.pack(">BHHB", 16, address, len(words), 2 * len(words))
         self._ask(head + struct.pack(">%dH" % len(words), *words))
@@ -107,7 +116,13 @@ class Client:
     def _receive(self, count: int) -> bytes:
         data = b""
         while len(data) < count:
-            more = patiently(self._connection.recv, count - len(data))
+            try:
+                more = patiently(self._connection.recv, count - len(data))
+            except TimeoutError:
+                # After a plain close, TCP would deliver the request whenever the link returns.
+                self._connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
+                                            struct.pack("ii", 1, 0))
+                raise
             if not more:
                 raise OSError("the device closed the connection")
             data += more

@@ -8,8 +8,9 @@ thus measures the time since the last commit.
 
 A scan that raised writes nothing, not even the heartbeat, unless its `safe` has set outputs here.
 
-After an outage the inputs are bad until they are read again, and nothing is written until a scan
-has seen those: it would undo what the device's watchdog has switched off.
+A gap is an outage, or a time in which the device was bad. After one the inputs are bad until they
+are read again, and nothing is written until each task that sets outputs has seen those: it would
+undo what the device's watchdog has switched off.
 
 A connection that was of use and ended has a new one at once. Where it brought nothing, or a wrong
 answer, the device has RECONNECT_MS from one connection to the next: couplers have few.
@@ -66,7 +67,8 @@ class Device:
         self._standstill = Standstill()
         self._tried = _thread.allocate_lock()  # is released when an exchange has ended
         self._tried.acquire()
-        self._fails = False  # the last exchange did
+        self._fails = False  # the last exchange did, or the last write
+        self._write_fails = False
         self._is_proved = False  # the connection has brought an answer
         self._connect_from_ms = 0
         self._read: Any = None  # (function, first, count) of the words and of the bits
@@ -75,9 +77,11 @@ class Device:
         self._driven = False  # the program has set an output: before that it has nothing to write
         self._beat = self._beat_told = 0  # scans that ended well
         self._thread: Any = None
-        # The count of outages when the inputs were asked for; of the inputs that the present scan
-        # has; and of those that the last complete scan had.
-        self._heard_outages = self._scan_outages = self._given_outages = outages.look()
+        self._breaks = 0  # how often the inputs became bad without an outage
+        # `_gaps` of the newest inputs; of those that the present scan has; and of those from which
+        # the outputs were computed.
+        self._heard_gaps = self._scan_gaps = self._given_gaps = self._gaps()
+        self._awaited: "dict[Any, int]" = {}  # tasks that have yet to see new inputs: their `runs`
 
     def __repr__(self) -> str:
         return "<%s: %s>" % (self.name, self.quality)
@@ -90,6 +94,7 @@ class Device:
                 self.inputs = Table("inputs", word, 0, read[0][2])
                 self.input_bits = Table("input_bits", bit, False, read[1][2])
                 self._read, self._heard = read, False
+                self._breaks += 1
             if write != self._write:
                 self.outputs = Table("outputs", word, 0, write[0][1])
                 self.output_bits = Table("output_bits", bit, False, write[1][1])
@@ -109,23 +114,37 @@ class Device:
         while not self._is_read() and not self._fails and now_ms() < end_ms:
             self._tried.acquire(True, max(0, end_ms - now_ms()) / 1000)
 
+    def _gaps(self) -> "tuple[int, int]":
+        return outages.look(), self._breaks
+
     def _is_read(self) -> bool:
-        return self._heard and self._heard_outages == outages.look()
+        return self._heard and self._heard_gaps == self._gaps()
+
+    def _check_wait(self) -> int:
+        """Returns for how many ms an answer is due, and counts a break if that is too long. The
+        caller holds the lock."""
+        now = now_ms()  # first: a failover can come between any two lines
+        if self._standstill.was() and self._waits_from_ms is not None:
+            self._waits_from_ms = now_ms()
+        waits_ms = 0 if self._waits_from_ms is None else max(0, now - self._waits_from_ms)
+        if waits_ms > self._bad_ms:
+            self._breaks = self._heard_gaps[1] + 1
+        return waits_ms
 
     # --- what tasks call, around each scan
 
     def take(self) -> None:
         with self.lock:
-            now = now_ms()  # first: a failover can come between any two lines
-            if self._standstill.was() and self._waits_from_ms is not None:
-                self._waits_from_ms = now_ms()
-            waits_ms = 0 if self._waits_from_ms is None else max(0, now - self._waits_from_ms)
-            self._scan_outages = self._heard_outages
-            if self._heard and not self._is_read():
+            waits_ms = self._check_wait()
+            if self._scan_gaps != self._heard_gaps:
+                self._scan_gaps = self._heard_gaps
+                writers = {*self.outputs.used.values(), *self.output_bits.used.values()}
+                self._awaited = {task: task.runs for task in writers if task is not None}
+            if self._heard and self._heard_gaps[0] != outages.look():
                 self.quality = "bad"
                 self.error = self.error or "not read since an outage"
                 self._hear(self._safe)
-            elif not self._heard or waits_ms > self._bad_ms:
+            elif not self._is_read():
                 self.quality = "bad"
                 self.error = self.error or "no answer for %d ms" % waits_ms
                 self._hear(self._safe)
@@ -151,12 +170,21 @@ class Device:
         has_none = not len(self.outputs) and not len(self.output_bits)
         self._driven = bool(self._driven or is_set or is_forced or has_none)
 
+    def _have_writers_scanned(self) -> bool:
+        if self._awaited:
+            present = {*self.outputs._set.values(), *self.output_bits._set.values()}
+            self._awaited = {
+                task: runs for task, runs in self._awaited.items()
+                if task.runs == runs and task not in present and task.state() != "stopped"}
+        return not self._awaited
+
     def give(self) -> None:
         with self.lock:
             self._see_whether_driven()
             if not self._raised or self._is_set():
                 self._beat += 1
-                self._given_outages = self._scan_outages
+                if self._have_writers_scanned():
+                    self._given_gaps = self._scan_gaps
             self._raised = False
             for table in self.tables:
                 table._give()
@@ -203,8 +231,8 @@ class Device:
                 time.sleep(max(0, self._connect_from_ms - now_ms()) / 1000)
             try:
                 self._client.in_turn(self._talk)
-                self._fails, self._is_proved = False, True
-                if self.quality != "bad":  # else a scan may be about to ask why
+                self._fails, self._is_proved = self._write_fails, True
+                if self.quality != "bad" and not self._fails:  # else a scan may be about to ask why
                     self.error = None
                 return
             except Exception as error:
@@ -219,12 +247,20 @@ class Device:
                     return
                 # The connection may have ended long ago: a new one tells.
 
+    def _write_if_current(self, given_gaps: Any, write: Any, address: int, values: Any) -> None:
+        with self.lock:
+            self._check_wait()
+        if given_gaps == self._gaps():
+            self._write_fails = True
+            write(address, values)
+            self._write_fails = False
+
     def _talk(self) -> None:
         if self._driven and self._beat != self._beat_told:
             # Without a quorum a write would wait in the log, and leave when the quorum returns.
             eidolon.commit()
         with self.lock:
-            given_outages = self._given_outages
+            given_gaps = self._given_gaps
             beat, read, write, heartbeat = self._beat, self._read, self._write, self._heartbeat
             has_news = self._driven and beat != self._beat_told
             words, bits = [
@@ -237,14 +273,17 @@ class Device:
             for address, value in self._setup:
                 self._client.write_one(address, value)
         if has_news:
-            if words and given_outages == outages.look():
-                self._client.write(write[0][0], words)
-            if bits and given_outages == outages.look():
-                self._client.write_bits(write[1][0], bits)
-            if heartbeat is not None and given_outages == outages.look():
-                self._client.write_one(heartbeat, beat & 65535)
+            if words:
+                self._write_if_current(given_gaps, self._client.write, write[0][0], words)
+            if bits:
+                self._write_if_current(given_gaps, self._client.write_bits, write[1][0], bits)
+            if heartbeat is not None:
+                self._write_if_current(given_gaps, self._client.write_one, heartbeat, beat & 65535)
             self._beat_told = beat
-        asked_outages = outages.look()
+        asked_outages, breaks = self._gaps()
+        if not read[0][2] and not read[1][2] and self._heard and breaks != self._heard_gaps[1]:
+            self._client.probe(*((1, write[1][0]) if bits else
+                                 (3, write[0][0] if words else heartbeat or 0)))
         told = (
             self._client.read(*read[0]) if read[0][2] else (),
             self._client.read_bits(*read[1]) if read[1][2] else (),
@@ -252,7 +291,8 @@ class Device:
         with self.lock:
             if read != self._read or asked_outages != outages.look():
                 return
-            self._heard_outages = asked_outages
+            self._check_wait()
+            self._heard_gaps = asked_outages, self._breaks
             self._hear(told)
             self._heard = True
             self._waits_from_ms = None if self._asked.locked() else now_ms()
