@@ -192,7 +192,7 @@ class Outdated(SecurityTest):
         self.provide(SUITE, PINNED)
         self.assertIn("set EIDOLON_DEBIAN_SECURITY_MIRROR", self.fetch("--outdated", status=1))
 
-    def test_expired_index_is_named(self):
+    def test_expired_index_is_named_and_proves_nothing(self):
         self.provide(SUITE, PINNED)
         self.publish(suite=SECURITY, fields="Valid-Until: Sat, 01 Jan 2000 00:00:00 UTC\n")
-        self.assertIn(f"index of {SECURITY} has expired", self.fetch("--outdated"))
+        self.assertIn(f"an expired index ({SECURITY})", self.fetch("--outdated", status=1))
