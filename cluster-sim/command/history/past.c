@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/when.h"
+#include "replicate/limits.h"
 #include "replicate/world/crash_points.h"
 
 /* --- The list --- */
@@ -101,6 +102,24 @@ void past_take_list(struct past *past, const struct moment_list *list)
             .number = from->number, .time_ms = from->time_ms, .kind = moment_kind_of(from)};
         memcpy(past->points[at].name, from->name, sizeof from->name);
     }
+}
+
+unsigned past_count_outlived(const struct past *past, struct retention retention, uint64_t now_ms)
+{
+    struct moment_list list;
+    uint64_t newest_ms = now_ms;
+    moment_list_clear(&list);
+    for (; list.count < past->count; list.count++) {
+        const struct restore_point *point = &past->points[list.count];
+        newest_ms = point->time_ms;
+        list.moments[list.count] = (struct moment){
+            .number = (uint32_t)point->number, .kind = (uint16_t)point->kind, .time_ms = newest_ms};
+    }
+    now_ms = now_ms > newest_ms ? now_ms : newest_ms; /* the world's clock may be ahead */
+    retention_set(&list, retention);
+    retention_thin(&list, now_ms, MOMENTS_EVERY_MS,
+                   &(struct restore_point_uses){.idle_ms = now_ms - newest_ms});
+    return past->count - list.count;
 }
 
 /* --- Names --- */

@@ -39,6 +39,10 @@ MUST_CHECK bool past_parse(struct past *past, const char *answer);
 /* Fill `past` from a list that was read from a node's disk and has passed moment_list_check. */
 void past_take_list(struct past *past, const struct moment_list *list);
 
+/* How many restore points a change to `retention`, which must be valid, deletes at most at
+ * `now_ms`. The nodes also spare those that are in use. */
+unsigned past_count_outlived(const struct past *past, struct retention retention, uint64_t now_ms);
+
 /* Is `text` a valid name for a restore point? It must match `[A-Za-z][A-Za-z0-9._-]*`, and be
  * neither `last` nor `yesterday`. */
 bool past_is_name(const char *text);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/history.h"
@@ -31,7 +32,6 @@ static enum outcome wait_for_fresh_world(const struct cluster *cluster)
 
 static enum outcome run_world_reset(struct cluster *cluster, const struct arguments *arguments)
 {
-    (void)arguments;
     status_collect(cluster, &status);
     if (status.state == CLUSTER_STOPPED || status.state == CLUSTER_NO_QUORUM ||
         !status.background_alive) {
@@ -51,9 +51,11 @@ static enum outcome run_world_reset(struct cluster *cluster, const struct argume
                                 node, status.nodes[node].reason, command_name(), cluster->shown);
         }
     }
-    if (history_keep_undo(cluster, "reset") != 0) {
-        status_collect(cluster, &status); /* another node may lead by now */
+    if (history_keep_undo(cluster, "reset") == 0 && !arguments_has(arguments, &yes_option)) {
+        TRY(confirm_ask("Delete the world's files and objects, with no way back?",
+                        "the world is unchanged; `history drop` makes room for a restore point"));
     }
+    status_collect(cluster, &status); /* another node may lead by now */
     unsigned leader = status.leader;
     if (node_request(&call, leader, COMMAND_MANAGEMENT_DEADLINE_MS, "reset") != STATUS_OK) {
         return outcome_fail(OUTCOME_FAILED,
@@ -66,10 +68,12 @@ static enum outcome run_world_reset(struct cluster *cluster, const struct argume
 
 const struct command cmd_world_reset = {
     .name = "world reset",
-    .form = "DIR",
+    .form = "DIR [OPTIONS]",
     .summary = "replace a crashed world with a new one",
     .details = "Deletes all files and programs of the old world. It is refused unless `status` "
-               "shows the world as stopped. To keep the files, use `world reboot --cold`.",
+               "shows the world as stopped, and asks if that cannot be kept as a restore point. To "
+               "keep the files, use `world reboot --cold`.",
+    .options = {&yes_option},
     .example = "world reset demo",
     .needs = NEEDS_LINUX,
     .with = run_world_reset,

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/base/when.h"
@@ -58,8 +59,18 @@ static enum outcome parse_duration(const struct arguments *arguments,
     return OUTCOME_OK;
 }
 
+static enum outcome confirm_deletions(struct retention wanted)
+{
+    char question[128];
+    const unsigned count = past_count_outlived(&past, wanted, (uint64_t)time(NULL) * 1000);
+    (void)snprintf(question, sizeof question,
+                   "This schedule deletes %u of the %u restore points now. Continue?", count,
+                   past.count);
+    return count == 0 ? OUTCOME_OK : confirm_ask(question, "the schedule is unchanged");
+}
+
 /* A field of 0 keeps its value. */
-static enum outcome change(const struct cluster *cluster, struct retention wanted)
+static enum outcome change(const struct cluster *cluster, struct retention wanted, bool asks)
 {
     static struct cluster_status status;
     static struct background_call call;
@@ -71,6 +82,9 @@ static enum outcome change(const struct cluster *cluster, struct retention wante
         return outcome_fail(OUTCOME_USAGE, "--keep %s is shorter than --every %s; change both",
                             format_duration(wanted.keep_minutes, keep),
                             format_duration(wanted.every_minutes, every));
+    }
+    if (asks && !retention_equals(wanted, past.retention)) {
+        TRY(confirm_deletions(wanted));
     }
     (void)snprintf(line, sizeof line, "moments retention %u %u", (unsigned)wanted.every_minutes,
                    (unsigned)wanted.keep_minutes);
@@ -102,8 +116,9 @@ static enum outcome run_retention(struct cluster *cluster, const struct argument
     TRY(parse_duration(arguments, &every_option, 1, RETENTION_EVERY_MAX, &wanted.every_minutes));
     TRY(parse_duration(arguments, &keep_option, RETENTION_KEEP_MIN, RETENTION_KEEP_MAX,
                        &wanted.keep_minutes));
+    const bool asks = !arguments_has(arguments, &yes_option);
     TRY(retention_equals(wanted, unchanged) ? nodes_list(cluster, WHAT, &past)
-                                            : change(cluster, wanted));
+                                            : change(cluster, wanted, asks));
     print_retention(past.retention, arguments_want_json(arguments));
     return OUTCOME_OK;
 }
@@ -112,9 +127,9 @@ const struct command cmd_history_retention = {
     .name = WHAT,
     .form = "DIR [OPTIONS]",
     .summary = "show or set the schedule of restore points",
-    .details = "A shorter --keep deletes older scheduled restore points at once. It does not "
+    .details = "It asks before a new schedule deletes scheduled restore points. That does not "
                "affect named ones, undo points or the newest one.",
-    .options = {&every_option, &keep_option, &reset_option, &output_option},
+    .options = {&every_option, &keep_option, &reset_option, &yes_option, &output_option},
     .example = "history retention demo --every 1h --keep 3d",
     .with = run_retention,
 };

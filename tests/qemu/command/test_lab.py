@@ -817,14 +817,39 @@ class TestMove(fakes.FakeTestCase):
         self.assertExit(cluster.try_command("world", "reset"), FAILED, "has MicroPython")
         self.assertNotIn("'reset'", cluster.log(1))
 
-    def test_a_refused_reset_gives_the_reason(self):
+    def crashed_cluster(self):
         cluster = self.fake_cluster()
         with open(os.path.join(cluster.directory, "cluster"), "a") as settings:
             settings.write("world_program 1\n")
         self.assertExit(cluster.try_command("world", "reset"), FAILED, "not stopped")
         self.set_status(cluster, 1, world="stopped", reason="x")
         self.set_file(cluster, 1, "fake-reset", "error REFUSED no reason it still drains\n")
+        return cluster
+
+    def test_a_refused_reset_gives_the_reason(self):
+        cluster = self.crashed_cluster()
+        self.set_file(cluster, 1, "fake-moments", "kept 1 number 7\nok\n")
         self.assertExit(cluster.try_command("world", "reset"), FAILED, "it still drains")
+
+    def test_reset_without_a_restore_point_asks(self):
+        cluster = self.crashed_cluster()
+        self.set_file(cluster, 1, "fake-moments", "error FULL no reason no room\n")
+        self.assertExit(cluster.try_command("world", "reset"), FAILED, "no room", "pass --yes")
+        self.assertNotIn("'reset'", cluster.log(1))
+        self.assertExit(cluster.try_command("world", "reset", "--yes"), FAILED, "it still drains")
+
+    def test_schedule_that_deletes_asks(self):
+        cluster = self.fake_cluster()
+        days = [f"moment {day} time_ms {int(time.time() - (5 - day) * 86400) * 1000} epoch {day} "
+                "kind scheduled takes 0 nodes 1 name -\n" for day in range(1, 6)]
+        # Its second word also tells a change that it is done.
+        listed = "moments 1 0 count 5 takes 0 room 9 short_ms 0\n" + "".join(days) + "ok\n"
+        self.set_file(cluster, 1, "fake-moments", listed)
+        self.assertExit(cluster.try_command("history", "retention", "--keep", "36h"), FAILED,
+                        "deletes 2 of the 5", "pass --yes")
+        self.assertNotIn("moments retention", cluster.log(1))
+        self.assertIn("for 30d", cluster.command("history", "retention", "--keep", "30d"))
+        self.assertIn("for 36h", cluster.command("history", "retention", "--keep", "36h", "--yes"))
 
     def test_management_lines_reach_the_node(self):
         cluster = self.fake_cluster()

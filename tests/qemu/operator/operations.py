@@ -241,7 +241,7 @@ def drop_point(operator, directory):
 @operation("history retention")
 def set_retention(operator, directory):
     hours = 24 + next(operator.numbers) % 100
-    return Change(["history", "retention", directory, "--keep", f"{hours}h"],
+    return Change(["history", "retention", directory, "--keep", f"{hours}h", "--yes"],
                   lambda: operator.report("history", "retention", directory)["keep_s"]
                   == hours * 3600)
 
