@@ -44,12 +44,23 @@ struct bridge_isolate {
     uint64_t networks[BRIDGE_NETWORKS_MAX]; /* any numbers that the members agree on */
 };
 
+/* Where a world's gateway has this address, it stands for the workstation's loopback. */
+#define BRIDGE_WORKSTATION 0x0a4d0002u
+
+/* Whether a member may begin to talk to the workstation, as it may after joining. It can always
+ * answer. A socket of any namespace will do. ENOENT: there is no such member. */
+#define BRIDGE_BAR 0x89e3
+struct bridge_bar {
+    uint32_t host;
+    uint32_t is_barred; /* 0 or 1 */
+};
+
 /* In a member with networks, a socket at this address leaves its port free for a wildcard. */
 #define BRIDGE_RESOLVER 0x7f00000bu
 #define BRIDGE_RESOLVER_TEXT "127.0.0.11"
 #define BRIDGE_RESOLVER_PORT 53
 
-static_assert(sizeof(struct bridge_isolate) == 264, "the ABI");
+static_assert(sizeof(struct bridge_isolate) == 264 && sizeof(struct bridge_bar) == 8, "the ABI");
 static_assert(sizeof(struct bridge_join) == 8 && sizeof(struct bridge_publish) == 8, "the ABI");
 
 #endif

@@ -48,6 +48,7 @@
  *   network_mode                               `host` or `none`; its number on the bridge is then 0
  *   digest                                     of all the above: another one needs a new container
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
+ *   workstation                                `barred` or `reached` (BRIDGE_BAR); absent: reached
  *   name*                                      "NETWORK NAME"; the first is for reverse lookups
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
  *   one_off, at_exit, at_interrupt             in runs/: its service; `remove` or `keep`

@@ -13,6 +13,7 @@ from world import DEADLINE_S
 
 WORLD, PEER = "10.0.2.15", "10.0.2.77"
 GATEWAY, A, B = "10.77.1.1", "10.77.1.2", "10.77.1.3"
+WORKSTATION = "10.77.0.2"
 ICMP, TCP, UDP = 1, 6, 17
 IP = shutil.which("ip", path="/usr/bin:/usr/sbin")
 CAT = "/usr/bin/cat"
@@ -43,6 +44,8 @@ def isolate(space, *networks, internal=0):
     request = struct.pack(f'II{len(networks)}Q', len(networks), internal, *networks)
     fcntl.ioctl(inside(space), 0x89e2, request.ljust(264, bytes(1)))
     return space
+def bar(host, is_barred=1):
+    fcntl.ioctl(socket(), 0x89e3, struct.pack('II', host, is_barred))
 def listen(space, port, host=''):
     s = inside(space, socket, AF_INET6 if ':' in host else AF_INET)
     s.setsockopt(SOL_SOCKET, SO_REUSEADDR, 1); s.bind((host, port)); s.listen()
@@ -133,8 +136,8 @@ class Networks(Case):
         self.check("s = inside(join(2)); libc.unshare(0x20000000)\n"
                    "if os.fork() == 0:\n"
                    "    os._exit(sum(libc.ioctl(s.fileno(), 0x89e0 + i, bytes(264)) == -1 and\n"
-                   "                 ctypes.get_errno() == 1 for i in range(3)))\n"
-                   "os.wait()[1] >> 8", 3)
+                   "                 ctypes.get_errno() == 1 for i in range(4)))\n"
+                   "os.wait()[1] >> 8", 4)
 
     def test_the_resolver_leaves_its_port_to_a_wildcard(self):
         self.check("a = isolate(join(2), 7); own = '127.0.0.11', 53; tcp = listen(a, 53, own[0])\n"
@@ -144,6 +147,36 @@ class Networks(Case):
                    f"client.sendto(b'u', own); client.sendto(b'v', ('{A}', 53))\n"
                    "u.recv(1) + v.recv(1)", b"uv")
         self.check("del other; listen(a, 53, own[0])", "EADDRINUSE")
+
+
+class Workstation(Case):
+    """The tap is the gateway of a local cluster."""
+
+    def setUp(self):
+        super().setUp()
+        self.tap.address = WORKSTATION
+        self.world.command(f"gateway {WORKSTATION}")
+
+    def test_a_barred_member_begins_nothing_with_it_but_answers(self):
+        self.check(f"a, b = join(2), join(3); bar(2); u = udp(a, 53); publish(a, 53, 53, {UDP})")
+        self.world.renew()
+        for family, target in ("AF_INET", WORKSTATION), ("AF_INET6", f"::ffff:{WORKSTATION}"):
+            self.check(f"inside(a, socket, {family}).connect(('{target}', 9))", "ENETUNREACH")
+            self.check(f"inside(a, socket, {family}, SOCK_DGRAM).sendto(b'?', ('{target}', 9))",
+                       "ENETUNREACH")
+        self.send_udp(53, b"hello", (WORKSTATION, 9))
+        self.check("echo(u)", (WORKSTATION, 9))
+        self.assertEqual(self.next_frame(UDP)[42:47], b"hello")
+        self.check(f"u.sendto(b'?', ('{WORKSTATION}', 10))", "ENETUNREACH")
+        for space, target in ("a", "10.77.0.3"), ("b", WORKSTATION), ("world", WORKSTATION):
+            self.check(f"udp({space}).sendto(b'?', ('{target}', 9))", 1)
+        self.check(f"bar(2, 0)\nu.sendto(b'?', ('{WORKSTATION}', 10))", 1)
+        for arguments, error in ("2, 2", "EINVAL"), ("4", "ENOENT"), ("258", "ENOENT"):
+            self.check(f"bar({arguments})", error)
+
+    def test_on_another_network_its_address_is_an_ordinary_one(self):
+        self.world.command("gateway 10.0.2.77")
+        self.check(f"a = join(2); bar(2)\nudp(a).sendto(b'?', ('{WORKSTATION}', 9))", 1)
 
 
 class Inside(Case):

@@ -33,6 +33,11 @@ static bool is_internal(const struct plan *plan, const json_t *service)
 void compose_networks_plan(const struct plan *plan)
 {
     const char *cluster = cluster_size(plan->cluster) > 0 ? plan->cluster->shown : "DIR";
+    if (member_flag(plan->world, "has_previous_code")) {
+        progress("the world has the previous release's code, with its rules for containers' "
+                 "networks; run `%s upgrade %s`, and then `up` again",
+                 command_name(), cluster);
+    }
     for (const struct plan_service *service = plan->services;
          service < plan->services + plan->count; service++) {
         const char *at = member_text(service->file, "at");
@@ -76,6 +81,20 @@ void compose_networks_write(FILE *spec, const struct plan *plan, const struct pl
     if (!member_is(service->file, "network_mode", "")) {
         fprintf(spec, "network_mode=%s%c", member_text(service->file, "network_mode"), 0);
     }
+}
+
+void compose_networks_write_rules(FILE *spec, const struct plan *plan,
+                                  const struct plan_service *service)
+{
+    const json_t *item;
+    bool asks = false;
+    if (member_flag(plan->world, "has_previous_code")) {
+        return;
+    }
+    for (size_t at = 0; (item = member_item(service->file, "extra_hosts", at)) != NULL; at++) {
+        asks = asks || member_is(item, "address", "host-gateway");
+    }
+    fprintf(spec, "workstation=%s%c", asks ? "reached" : "barred", 0);
 }
 
 /* A new array. Reverse lookups give the host name, as the container's own /etc/hosts does. */

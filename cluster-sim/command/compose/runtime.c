@@ -144,11 +144,15 @@ enum outcome runtime_bring(const struct cluster *cluster)
 enum outcome runtime_prepare(const struct cluster *cluster, json_t **report)
 {
     char *words[] = {(char *)CONTAINER_RUNTIME, (char *)"prepare"};
-    TRY(system_need_code(cluster, "up"));
+    struct system_look look;
+    enum system_age age;
+    TRY(system_ask_age(cluster, "up", &look, &age));
+    TRY(age == SYSTEM_OLDER ? system_need_code(cluster, "up") : OUTCOME_OK);
     TRY(runtime_bring(cluster));
     const int code =
         ask((struct shell_program){.cluster = cluster, .what = "up", .words = words, .count = 2},
             report);
+    json_object_set_new(*report, "has_previous_code", json_boolean(age == SYSTEM_PREVIOUS));
     if (code == 0 && !json_is_object(json_object_get(*report, "projects"))) {
         return outcome_fail(OUTCOME_FAILED, CONTAINER_STORE
                             "/projects is damaged in the world, so `up` cannot determine whose "

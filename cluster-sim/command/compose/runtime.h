@@ -9,7 +9,7 @@
  *   has       {PATH: true}
  *   external  {VOLUME: true}
  *   projects  projects.h
- *   suffix?, version?, undo?, free? */
+ *   suffix?, version?, undo?, free?, has_previous_code? */
 #ifndef EIDOLON_COMMAND_COMPOSE_RUNTIME_H
 #define EIDOLON_COMMAND_COMPOSE_RUNTIME_H
 
@@ -25,7 +25,7 @@ json_t *runtime_empty_report(void);
 MUST_CHECK enum outcome runtime_bring(const struct cluster *cluster);
 /* Copies the runtime, and gets its report. FAILED: also if the world is too old. */
 MUST_CHECK enum outcome runtime_prepare(const struct cluster *cluster, json_t **report);
-/* Without `has`, `undo` and `free`. `checks`: the health checks run. */
+/* Without `has`, `undo`, `free` and `has_previous_code`. `checks`: the health checks run. */
 MUST_CHECK enum outcome runtime_list(const struct cluster *cluster, const char *what, bool checks,
                                      json_t **report);
 /* The first `bytes_max` of a file of the store. The caller closes `content->file`. */

@@ -311,6 +311,7 @@ static void put_relations(struct draft *draft, const struct plan *plan,
         put(draft, "needs.flags=%s%s", member_flag(need, "required") ? "required " : "",
             member_flag(need, "restart") ? "restart" : "");
     }
+    compose_networks_write_rules(draft->stream, plan, service);
     compose_networks_write_names(draft->stream, plan, service);
     fputs("hosts=", draft->stream);
     compose_names_write(draft->stream, plan, service);

@@ -83,6 +83,20 @@ static int64_t isolate(unsigned netns, uint64_t argument)
     return status == NETWORK_CONNECTED ? -EEXIST : error_of(status);
 }
 
+static int64_t bar(uint64_t argument)
+{
+    struct bridge_bar request;
+    if (!program_take(&request, argument, sizeof request))
+        return -EFAULT;
+    if (request.is_barred > 1)
+        return -EINVAL;
+    const unsigned netns = netns_of_host(request.host);
+    if (netns == NETNS_FIRST)
+        return -ENOENT;
+    netns_bar_workstation(netns, request.is_barred);
+    return 0;
+}
+
 int64_t net_namespace_control(const struct socket *socket, uint32_t request, uint64_t argument)
 {
     if (!socket_is_ip(socket))
@@ -90,6 +104,8 @@ int64_t net_namespace_control(const struct socket *socket, uint32_t request, uin
     if (!credentials_capable(credentials_current(), CAP_NET_ADMIN) ||
         pid_namespace_current() != NULL)
         return -EPERM;
+    if (request == BRIDGE_BAR)
+        return bar(argument);
     if (request == BRIDGE_ISOLATE)
         return isolate(socket->netns, argument);
     return (request == BRIDGE_JOIN ? join : publish)(socket->netns, argument);

@@ -76,6 +76,13 @@ bool bridge_contains(const ip_addr_t *address)
     return bridge_subnet_has(address) && bridge_is_up();
 }
 
+bool bridge_is_workstation(const ip_addr_t *address)
+{
+    const volatile uint8_t *gateway = abi_info()->gateway;
+    return IP_IS_V4_VAL(*address) && ip_2_ip4(address)->addr == PP_HTONL(BRIDGE_WORKSTATION) &&
+           LWIP_MAKEU32(gateway[0], gateway[1], gateway[2], gateway[3]) == BRIDGE_WORKSTATION;
+}
+
 /* A published port would show a loopback source as the world's bridge address. */
 bool bridge_bars_from_wire(const struct heads *heads)
 {

@@ -29,6 +29,8 @@ struct endpoint bridge_endpoint(unsigned host, uint16_t port);
 bool bridge_subnet_has(const struct ip_addr *address);
 /* Whether the bridge is up and the address is in its subnet. */
 bool bridge_contains(const struct ip_addr *address);
+/* Whether it is BRIDGE_WORKSTATION, in a local cluster. */
+bool bridge_is_workstation(const struct ip_addr *address);
 /* Whether the packet has an address that must not appear on the wire while the bridge is up. */
 bool bridge_bars_from_wire(const struct heads *heads);
 

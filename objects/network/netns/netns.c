@@ -14,7 +14,8 @@ struct netns {
     uint32_t references, ip_references; /* the first count includes the second */
     uint8_t host;
     bool loopback_is_down;
-    uint8_t reserved[6];
+    bool bars_workstation;
+    uint8_t reserved[5];
 };
 
 STATE_VARIABLE(struct netns[UINT8_MAX + 1], netns_table);
@@ -131,6 +132,22 @@ bool netns_reaches(unsigned netns, unsigned other)
         }
     }
     return own->count == 0 || its->count == 0;
+}
+
+unsigned netns_of_host(unsigned host)
+{
+    return host > UINT8_MAX ? NETNS_FIRST : STATE(netns_by_host)[host];
+}
+
+void netns_bar_workstation(unsigned netns, bool is_barred)
+{
+    CHECK(netns != NETNS_FIRST);
+    STATE(netns_table)[netns].bars_workstation = is_barred;
+}
+
+bool netns_bars(unsigned netns, const ip_addr_t *target)
+{
+    return STATE(netns_table)[netns].bars_workstation && bridge_is_workstation(target);
 }
 
 bool netns_is_resolver(unsigned netns, const struct endpoint *local)

@@ -45,6 +45,15 @@ struct bridge_isolate;
 enum network_status netns_isolate(unsigned netns, const struct bridge_isolate *request);
 /* Whether their networks let packets pass, in both directions. `other` may be NETNS_OUTSIDE. */
 bool netns_reaches(unsigned netns, unsigned other);
+
+/* The member with this last byte in its bridge address. NETNS_FIRST: there is none. */
+unsigned netns_of_host(unsigned host);
+/* BRIDGE_BAR. Not for NETNS_FIRST. */
+void netns_bar_workstation(unsigned netns, bool is_barred);
+/* Whether that forbids a new connection or UDP flow to `target`. */
+struct ip_addr;
+bool netns_bars(unsigned netns, const struct ip_addr *target);
+
 /* Whether a socket that is bound to `local` is the namespace's BRIDGE_RESOLVER. */
 bool netns_is_resolver(unsigned netns, const struct endpoint *local);
 

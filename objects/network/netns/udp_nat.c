@@ -170,6 +170,9 @@ enum network_status udp_nat_translate(const struct dgram_socket *dgram, struct d
     if (known != NULL) {
         peer = *known;
     } else {
+        const ip_addr_t target = endpoint_address(&how->to);
+        if (netns_bars(netns, &target))
+            return NETWORK_UNREACHABLE;
         nat = outlet_of(dgram);
         if (nat == NULL)
             return NETWORK_FULL;

@@ -23,7 +23,7 @@ void udp_nat_note_direct(unsigned netns, uint16_t port, const struct endpoint *s
 
 /* Whether the socket's datagrams to `target` are translated. */
 bool udp_nat_applies(const struct dgram_socket *dgram, const struct endpoint *target);
-/* If so, rewrites the source and destination in `how`. FULL. */
+/* If so, rewrites the source and destination in `how`. FULL; UNREACHABLE: netns_bars. */
 enum network_status udp_nat_translate(const struct dgram_socket *dgram, struct dispatch *how);
 
 /* For an ICMP error: translates *source back, and returns the sender's namespace. */

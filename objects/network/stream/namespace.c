@@ -45,6 +45,8 @@ err_t stream_connect_outside(struct stream *stream, const ip_addr_t *address, u1
 {
     struct tcp_pcb *pcb = stream->connection;
     const u16_t bound_port = pcb->local_port;
+    if (netns_bars(stream_netns(stream), address))
+        return ERR_RTE;
     if (bound_port != 0)
         tcp_index_remove(&tcp_bound_pcbs, pcb);
     pcb->local_port = 0;

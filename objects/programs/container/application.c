@@ -10,6 +10,7 @@
 #include "objects/programs/container/edits.h"
 #include "objects/programs/container/files.h"
 #include "objects/programs/container/network/names.h"
+#include "objects/programs/container/network/network.h"
 #include "objects/programs/container/one_off.h"
 #include "objects/programs/container/outdated.h"
 #include "objects/programs/container/report.h"
@@ -62,8 +63,10 @@ static void install(const struct spec *old, const struct spec *spec, bool is_cha
     file_move(text_of("incoming/services/%s", spec->name), spec_path(spec, "spec"));
     if (differs(old, spec, "hosts"))
         file_overwrite(spec_path(spec, "hosts"), spec_text(spec, "hosts", ""));
-    if (!spec->is_one_off)
-        unit_write(spec);
+    if (spec->is_one_off)
+        return;
+    network_confine(spec);
+    unit_write(spec);
 }
 
 static bool is_replaced(const struct spec *old, const struct specs *incoming)

@@ -10,10 +10,10 @@ import tempfile
 
 import lab
 import system_files
-from compose_project import Project, addresses, page
+from compose_project import Project, addresses, page, serve_on_loopback
 from container_images import member
 from lab import OK, USAGE, wait_until
-from sets import release
+from sets import release, slow
 
 DNSMASQ = "/usr/sbin/dnsmasq"
 PRIVATE = {"front": {}, "back": {"internal": True}}
@@ -111,6 +111,27 @@ class Network(lab.TestCase):
         wait_until(lambda: self.fetch("proxy", "api") == ["next"], "its address to be taken again")
         self.app.command("down", "next")
         self.assertEqual(self.fetch("proxy", "api"), [unknown])
+
+    @slow
+    def test_only_a_service_that_names_host_gateway_reaches_the_loopback(self):
+        def pages():
+            return [self.fetch(name, target)[0] for name in ("one", "two")]
+
+        target, barred = f"10.77.0.2:{serve_on_loopback(self)}", "Network is unreachable"
+        asks = {"extra_hosts": ["workstation:host-gateway"]}
+        published = self.up({"one": {"ports": ["80"]}, "two": asks})
+        self.assertEqual(pages(), [barred, "private"])
+        self.assertEqual(page(published["one"]), "one")
+        once = self.app.command("compose", "-f", self.project.file, "run", "--rm", "one", "sh",
+                                "-c", f"wget -qO- {target} 2>&1; true", stdin="")
+        self.assertIn(barred, once)
+
+        self.sh("two", "touch /dev/shm/same")
+        self.up({"one": {"ports": ["80"], **asks}, "two": {}})
+        self.assertEqual(pages(), ["private", barred])
+        self.assertEqual(self.sh("two", "ls /dev/shm"), "same")
+        self.app.command("compose", "-f", self.project.file, "restart", "two")
+        self.assertEqual(pages(), ["private", barred])
 
     def test_the_address_of_published_ports_is_remembered(self):
         services = {"web": {"ports": ["80"]}, "private": {"ports": ["127.0.0.1::80"]}}

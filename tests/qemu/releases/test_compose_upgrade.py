@@ -1,4 +1,4 @@
-"""An application of release 0.8.5, which recorded neither its project nor its bind mounts."""
+"""Applications of earlier releases. 0.8.5 recorded neither the project nor its bind mounts."""
 
 import re
 import tempfile
@@ -6,7 +6,7 @@ import tempfile
 import compat
 import earlier_releases
 import lab
-from compose_project import Project
+from compose_project import Project, serve_on_loopback
 from lab import FAILED, OK
 from sets import release, slow
 
@@ -89,3 +89,29 @@ class OldApplication(lab.TestCase):
         self.assertEqual((project.directory / "own").read_text(), "mine\n")
         self.assertExit(again := cluster.try_command("up", project.file), OK)
         self.assertNotRegex(again.stderr, "earlier release|starting")
+
+
+@release
+@earlier_releases.needs(compat.PREVIOUS)
+class PreviousApplication(lab.TestCase):
+    def test_the_next_up_bars_the_loopback_without_a_restart(self):
+        def inside(service, line):
+            return cluster.command("shell", "--service", service, "--", "sh", "-c", line).strip()
+
+        def pages():
+            return [inside(name, f"wget -qO- 10.77.0.2:{port} || true") for name in services]
+
+        project, port = Project(self.folder()), serve_on_loopback(self)
+        services = {"plain": {"ports": ["127.0.0.1::80"]},
+                    "asks": {"extra_hosts": ["workstation:host-gateway"]}}
+        cluster = compat.released_cluster(self, "--system", "small", "--nodes", 1, "--size", "1G",
+                                          release=compat.PREVIOUS)
+        cluster.environment = cluster.old.environment = project.environment
+        cluster.old.command("up", project.describe(services))
+        inside("plain", "touch /dev/shm/same")
+        self.assertExit(cluster.try_command("up", project.file), OK, "previous release's code")
+        cluster.command("upgrade")
+        self.assertEqual(pages(), ["private", "private"])
+        cluster.command("up", project.file)
+        self.assertEqual(pages(), ["", "private"])
+        inside("plain", "test -e /dev/shm/same")

@@ -1,10 +1,12 @@
 """A directory with a Compose file, and images made of the small system's BusyBox."""
 
 import functools
+import http.server
 import json
 import os
 import pathlib
 import re
+import threading
 import urllib.request
 
 import lab
@@ -34,6 +36,20 @@ def page(address):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(f"http://{address}", timeout=lab.DEADLINE_S) as response:
         return response.read().decode().strip()
+
+
+def serve_on_loopback(test):
+    """Returns the port of a server whose page is `private`."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def handle(self):
+            while self.rfile.readline().strip():
+                pass
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nprivate\n")
+
+    server = test.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+    threading.Thread(target=server.serve_forever).start()
+    test.addCleanup(server.shutdown)
+    return server.server_port
 
 
 def addresses(result):

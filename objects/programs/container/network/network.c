@@ -8,6 +8,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -57,6 +58,29 @@ static int open_control(void)
     return must(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), "create a socket");
 }
 
+/* ENOENT: it does not run, and its next supervisor will do this. */
+static void confine(int control, const struct spec *spec)
+{
+    const struct bridge_bar bar = {
+        .host = (uint32_t)spec_number(spec, "host", 0),
+        .is_barred = strcmp(spec_text(spec, "workstation", ""), "barred") == 0};
+    if (ioctl(control, BRIDGE_BAR, &bar) != 0 && errno != ENOENT)
+        must(-1, "confine %s", spec->name);
+}
+
+/* The lock keeps a supervisor that starts during `up` from applying the replaced spec last. */
+void network_confine(const struct spec *spec)
+{
+    if (!spec_has(spec, "workstation"))
+        return;
+    const int control = open_control();
+    const int lock = must(open(".", O_RDONLY | O_CLOEXEC), "open the store");
+    must(flock(lock, LOCK_EX), "lock the store");
+    confine(control, (struct spec[]){spec->is_one_off ? *spec : spec_load(spec->name)});
+    close(lock);
+    close(control);
+}
+
 void network_create(const struct spec *spec)
 {
     const char *mode = spec_text(spec, "network_mode", "");
@@ -69,6 +93,7 @@ void network_create(const struct spec *spec)
         must(ioctl(control, SIOCSIFFLAGS, &loopback), "bring the loopback up");
     else
         join_bridge(control, spec);
+    network_confine(spec);
     if (spec_has(spec, "network")) {
         isolate(control, spec);
         resolution_start(spec);

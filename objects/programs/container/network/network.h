@@ -9,6 +9,8 @@
 /* Moves the caller into a new namespace with the service's address, networks and published ports,
  * unless its mode is `host`. Its DNS server becomes a child of the caller. */
 void network_create(const struct spec *spec);
+/* Applies the keys of its installed spec that may change while its container runs. */
+void network_confine(const struct spec *spec);
 /* Writes what becomes /etc/hosts, /etc/hostname and /etc/resolv.conf. */
 void network_write_files(const struct spec *spec);
 
