@@ -55,12 +55,23 @@ struct bridge_bar {
     uint32_t is_barred; /* 0 or 1 */
 };
 
+/* From now on, a member's published port takes new clients only at this address of the world, which
+ * need not have it, and from the workstation, whose port forward has the address instead. A socket
+ * of any namespace will do. ENOENT: there is no such member, or it has not published that port. */
+#define BRIDGE_NARROW 0x89e4
+struct bridge_narrow {
+    uint16_t world_port;
+    uint8_t protocol, host;
+    uint8_t address[4]; /* zeros: any. All loopback addresses count as one */
+};
+
 /* In a member with networks, a socket at this address leaves its port free for a wildcard. */
 #define BRIDGE_RESOLVER 0x7f00000bu
 #define BRIDGE_RESOLVER_TEXT "127.0.0.11"
 #define BRIDGE_RESOLVER_PORT 53
 
 static_assert(sizeof(struct bridge_isolate) == 264 && sizeof(struct bridge_bar) == 8, "the ABI");
+static_assert(sizeof(struct bridge_narrow) == 8, "the ABI");
 static_assert(sizeof(struct bridge_join) == 8 && sizeof(struct bridge_publish) == 8, "the ABI");
 
 #endif

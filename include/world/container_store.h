@@ -49,6 +49,7 @@
  *   digest                                     of all the above: another one needs a new container
  *   image, order, hosts                        its reference; its place in the start; /etc/hosts
  *   workstation                                `barred` or `reached` (BRIDGE_BAR); absent: reached
+ *   address*                                   with `workstation`: of each port (BRIDGE_NARROW)
  *   name*                                      "NETWORK NAME"; the first is for reverse lookups
  *   serves, external*                          its image exposes TCP; volumes that `down` spares
  *   one_off, at_exit, at_interrupt             in runs/: its service; `remove` or `keep`
@@ -84,7 +85,7 @@
  *
  *   service NAME DIGEST HOST STATE EXIT_CODE RESTARTS SINCE HEALTH IMAGE
  *   run NAME ..., one_off SERVICE              likewise a one-off container; these come first
- *   port ...                                   as in the spec, of the service above
+ *   port ... ADDRESS                           as in the spec, of the service above
  *   mount file|directory SOURCE TARGET         likewise, if it mounts a whole bind or copy
  *   external NAME, suffix SUFFIX               of the services' project
  *   projects JSON

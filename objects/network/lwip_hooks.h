@@ -12,7 +12,7 @@
 #define LWIP_NAMESPACE_OF(index) netns_of_index(index)
 #define LWIP_NAMESPACE_NETIF(index) bridge_netif(index)
 #define LWIP_HOOK_TCP_FIND_LISTENER(index, address, port) \
-    (netns_of_index(index) == NETNS_FIRST ? publish_find_listener(address, port) : NULL)
+    (netns_of_index(index) == NETNS_FIRST ? publish_admit_segment(address, port) : NULL)
 
 #define LWIP_TCP_INDEX
 #define TCP_REG(list, pcb) tcp_index_add(list, pcb)

@@ -46,6 +46,8 @@ def isolate(space, *networks, internal=0):
     return space
 def bar(host, is_barred=1):
     fcntl.ioctl(socket(), 0x89e3, struct.pack('II', host, is_barred))
+def narrow(host, outer, address, protocol=6):
+    fcntl.ioctl(socket(), 0x89e4, struct.pack('HBB4s', outer, protocol, host, inet_aton(address)))
 def listen(space, port, host=''):
     s = inside(space, socket, AF_INET6 if ':' in host else AF_INET)
     s.setsockopt(SOL_SOCKET, SO_REUSEADDR, 1); s.bind((host, port)); s.listen()
@@ -136,8 +138,8 @@ class Networks(Case):
         self.check("s = inside(join(2)); libc.unshare(0x20000000)\n"
                    "if os.fork() == 0:\n"
                    "    os._exit(sum(libc.ioctl(s.fileno(), 0x89e0 + i, bytes(264)) == -1 and\n"
-                   "                 ctypes.get_errno() == 1 for i in range(4)))\n"
-                   "os.wait()[1] >> 8", 4)
+                   "                 ctypes.get_errno() == 1 for i in range(5)))\n"
+                   "os.wait()[1] >> 8", 5)
 
     def test_the_resolver_leaves_its_port_to_a_wildcard(self):
         self.check("a = isolate(join(2), 7); own = '127.0.0.11', 53; tcp = listen(a, 53, own[0])\n"
@@ -173,6 +175,17 @@ class Workstation(Case):
         self.check(f"bar(2, 0)\nu.sendto(b'?', ('{WORKSTATION}', 10))", 1)
         for arguments, error in ("2, 2", "EINVAL"), ("4", "ENOENT"), ("258", "ENOENT"):
             self.check(f"bar({arguments})", error)
+
+    def test_it_reaches_a_narrowed_port_only_as_the_gateway(self):
+        self.check("a = join(2); la = listen(a, 80); publish(a, 80, 80); narrow(2, 80, '127.0.0.1')")
+        for gateway, port, flag in (WORKSTATION, 9, Tap.SYN), ("10.77.0.3", 10, Tap.RST):
+            self.world.command(f"gateway {gateway}")
+            self.tap.address = gateway
+            self.tap.send(tcp_frame((self.tap.mac, WORKSTATION, port), (self.mac, WORLD, 80), 0, 0,
+                                    Tap.SYN))
+            while (answer := segment_of(self.next_frame(TCP))).destination_port != port:
+                pass
+            self.assertEqual(answer.flags, flag | Tap.ACK)
 
     def test_on_another_network_its_address_is_an_ordinary_one(self):
         self.world.command("gateway 10.0.2.77")
@@ -331,6 +344,29 @@ class Wire(Case):
                    ((PEER, 9), (A, 80), b"hello"))
         self.check("meet(call(world, '127.0.0.1', 8082), la)", (GATEWAY, A, 80))
         self.check(f"call(a, '{GATEWAY}', 8082)", "ECONNREFUSED")
+
+    def test_a_narrowed_port_takes_clients_only_at_its_address(self):
+        addresses = {81: "127.0.0.2", 82: "192.0.2.1", 83: WORLD, 84: "0.0.0.0"}
+        self.check("a = join(2); la, u = listen(a, 80), udp(a, 80)")
+        for port, address in addresses.items():
+            for protocol in TCP, UDP:
+                self.check(f"publish(a, {port}, 80, {protocol})\n"
+                           f"narrow(2, {port}, '192.0.2.9', {protocol})\n"
+                           f"narrow(2, {port}, '{address}', {protocol})")
+        self.world.renew()
+        for port in addresses:
+            self.send_udp(port, b"%d" % port)
+        self.check("u.recv(9), u.recv(9)", (b"83", b"84"))
+        for port, flag in zip(addresses, (Tap.RST, Tap.RST, Tap.SYN, Tap.SYN)):
+            self.send_tcp(port, 0, 0, Tap.SYN)
+            while (answer := segment_of(self.next_frame(TCP))).source_port != port:
+                pass
+            self.assertEqual(answer.flags, flag | Tap.ACK)
+        self.check("meet(call(world, '127.0.0.1', 81), la)", (GATEWAY, A, 80))
+        for target in ("127.0.0.1", 82), ("127.0.0.1", 83), (GATEWAY, 81):
+            self.check(f"call(world, *{target})", "ECONNREFUSED")
+        for arguments in "3, 81", "2, 80":
+            self.check(f"narrow({arguments}, '0.0.0.0')", "ENOENT")
 
     def test_a_published_udp_port_answers_from_where_it_was_asked(self):
         self.check(f"a = join(2); u = udp(a, 53)\n"

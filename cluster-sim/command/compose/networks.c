@@ -95,6 +95,9 @@ void compose_networks_write_rules(FILE *spec, const struct plan *plan,
         asks = asks || member_is(item, "address", "host-gateway");
     }
     fprintf(spec, "workstation=%s%c", asks ? "reached" : "barred", 0);
+    for (size_t at = 0; (item = json_array_get(service->ports, at)) != NULL; at++) {
+        fprintf(spec, "address=%s%c", member_text(item, "address"), 0);
+    }
 }
 
 /* A new array. Reverse lookups give the host name, as the container's own /etc/hosts does. */

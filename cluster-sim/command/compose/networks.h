@@ -12,7 +12,7 @@ void compose_networks_plan(const struct plan *plan);
 /* Writes the keys `network`, `internal` and `network_mode`. */
 void compose_networks_write(FILE *spec, const struct plan *plan,
                             const struct plan_service *service);
-/* Writes the key `workstation`. */
+/* Writes the keys `workstation` and `address`. */
 void compose_networks_write_rules(FILE *spec, const struct plan *plan,
                                   const struct plan_service *service);
 /* Writes the key `name`. */

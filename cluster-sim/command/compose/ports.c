@@ -13,6 +13,7 @@
 #include "cluster-sim/command/cluster/forward.h"
 #include "cluster-sim/command/compose/limits.h"
 #include "cluster-sim/command/compose/one_off.h"
+#include "cluster-sim/command/disks/published_ports.h"
 #include "cluster-sim/command/network/forward_rule.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/placement.h"
@@ -28,9 +29,15 @@ static struct forward_rule rule_of(const json_t *port)
                                  .is_udp = member_is(port, "protocol", "udp")};
 }
 
+static bool is_loopback(const char *address)
+{
+    return strncmp(address, "127.", strlen("127.")) == 0;
+}
+
 static bool needs_forward(const struct cluster *cluster, const json_t *port)
 {
-    return !placement_of(cluster)->has_world_address || member_flag(port, "loopback_only");
+    return !placement_of(cluster)->has_world_address || member_flag(port, "loopback_only") ||
+           is_loopback(member_text(port, "address"));
 }
 
 /* Its forward in that file, the one on the published port if there are several. Zeros: none. */
@@ -172,39 +179,66 @@ static const char *plan_forward(const struct plan *plan, json_t *port)
 }
 
 /* The file can narrow what --listen allows, but never widen it. */
-static const char *local_address(const struct plan *plan, const char *wanted, bool is_loopback)
+static const char *local_address(const struct plan *plan, const char *wanted)
 {
-    if (plan->listen == NULL || is_loopback) {
+    if (plan->listen == NULL) {
         return "127.0.0.1";
     }
-    if (*wanted == 0 || strcmp(wanted, "0.0.0.0") == 0 || strcmp(wanted, "::") == 0) {
+    if (strcmp(wanted, "0.0.0.0") == 0) {
         return plan->listen;
     }
-    const bool is_allowed =
-        strcmp(plan->listen, "0.0.0.0") == 0 || strcmp(plan->listen, wanted) == 0;
-    return is_allowed && forward_rule_set_address(&(struct forward_rule){0}, wanted) == NULL
-               ? wanted
-               : "127.0.0.1";
+    return strcmp(plan->listen, "0.0.0.0") == 0 || strcmp(plan->listen, wanted) == 0 ? wanted
+                                                                                     : "127.0.0.1";
 }
 
-/* Sets `loopback_only`, and `listen`: the address of its forward. */
+/* Ports open over IPv4, where these have counterparts that admit the same machines. */
+static const char *ipv4_address(const char *written)
+{
+    if (*written == 0 || strcmp(written, "::") == 0) {
+        return "0.0.0.0";
+    }
+    return strcmp(written, "::1") == 0 ? "127.0.0.1" : written;
+}
+
+static const char *find_obstacle(const struct plan *plan, const json_t *port)
+{
+    const char *address = member_text(port, "address");
+    if (forward_rule_set_address(&(struct forward_rule){0}, address) != NULL) {
+        return "ports open only on unicast addresses of IPv4";
+    }
+    if (placement_of(plan->cluster)->has_world_address) {
+        return published_port_obstacle(plan->cluster, address, rule_of(port).is_udp);
+    }
+    if (member_is(port, "listen", address) || member_is(port, "address", "0.0.0.0")) {
+        return NULL;
+    }
+    return try_local_port(address, 0, false) == EADDRNOTAVAIL
+               ? "this machine does not have that address"
+               : "--listen does not include that address";
+}
+
+/* Sets `address`, which is the file's wish wherever the cluster runs; `loopback_only`; and `listen`:
+ * the address of its forward. */
 static const char *plan_address(const struct plan *plan, json_t *port)
 {
-    const char *address = member_text(port, "host_ip");
+    const char *written = member_text(port, "host_ip"), *address = ipv4_address(written);
+    const char *local = is_loopback(address) ? address : local_address(plan, address);
     const bool on_hosts = placement_of(plan->cluster)->has_world_address;
-    const bool is_loopback = strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
-    json_object_set_new(port, "loopback_only", json_boolean(on_hosts && is_loopback));
-    const char *local = local_address(plan, address, is_loopback);
+    json_object_set_new(port, "address", json_string(address));
+    json_object_set_new(port, "loopback_only", json_boolean(on_hosts && is_loopback(address)));
     json_object_set_new(port, "listen", json_string(local));
-    if (*address != 0 && strcmp(address, on_hosts && !is_loopback ? "0.0.0.0" : local) != 0) {
-        progress("%s: the address %s is ignored: the port opens on %s%s", member_text(port, "at"),
-                 address, on_hosts && !is_loopback ? "the world's address" : local,
-                 on_hosts || is_loopback ? "" : "; see --listen");
+    const char *obstacle = find_obstacle(plan, port);
+    if (obstacle != NULL) {
+        return fault("cannot publish a port on %s: %s; change that, or remove the address to %s",
+                     written, obstacle,
+                     on_hosts ? "open the port to the world's network" : "use that of --listen");
     }
-    return on_hosts && is_loopback && rule_of(port).is_udp
-               ? "UDP cannot be forwarded to a cluster on hosts: remove the address, to publish "
-                 "the port on its network"
-               : NULL;
+    const char *opened = needs_forward(plan->cluster, port) ? local : address;
+    if (*written != 0 && strcmp(written, opened) != 0) {
+        progress("%s: the port opens on %s, not on %s%s", member_text(port, "at"), opened, written,
+                 on_hosts || is_loopback(address) ? "" : "; see --listen");
+    }
+    return NULL;
 }
 
 static const char *plan_port(const struct plan *plan, struct plan_service *service, json_t *port)
@@ -296,7 +330,7 @@ static enum outcome narrow_all(const struct plan *plan)
     struct forward_rules rules;
     const int error = forward_rules_read(COMPOSE_FORWARDS_FILE, &rules);
     for (struct forward_rule *rule = rules.all; rule < rules.all + rules.count; rule++) {
-        const char *address = local_address(plan, rule->listen, rule->listen[0] == 0);
+        const char *address = local_address(plan, forward_rule_address(rule));
         if (strcmp(address, forward_rule_address(rule)) != 0) {
             (void)forward_rule_set_address(rule, address);
             TRY(forward_keep(plan->cluster, rule));
@@ -369,13 +403,20 @@ bool compose_port_address(const struct cluster *cluster, const json_t *port,
                           char text[PORT_ADDRESS_BYTES])
 {
     uint8_t address[4];
+    const char *wish = member_text(port, "address");
+    if (published_port_obstacle(cluster, wish, rule_of(port).is_udp) != NULL) {
+        (void)snprintf(text, PORT_ADDRESS_BYTES, "%s:0", wish);
+        return false;
+    }
     if (needs_forward(cluster, port)) {
         const struct forward_rule rule = find_forward(cluster, FORWARDS_FILE, port);
         (void)snprintf(text, PORT_ADDRESS_BYTES, "%s:%u", forward_rule_address(&rule),
                        rule.host_port);
         return rule.host_port != 0;
     }
-    cluster_world_address(cluster, address);
+    if (inet_pton(AF_INET, wish, address) != 1 || strcmp(wish, "0.0.0.0") == 0) {
+        cluster_world_address(cluster, address);
+    }
     (void)snprintf(text, PORT_ADDRESS_BYTES, "%u.%u.%u.%u:%u", address[0], address[1], address[2],
                    address[3], rule_of(port).port);
     return true;

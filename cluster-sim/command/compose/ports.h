@@ -1,4 +1,4 @@
-/* The published ports of services: {protocol, target, published, world, loopback_only}.
+/* The published ports of services: {protocol, target, published, world, loopback_only, address}.
  *
  * Each is a port of the world, with the file's number where possible. So a forward stays right when
  * an update, or the rewind of one, gives that port to another service. The forwards are persistent,
@@ -22,7 +22,7 @@ MUST_CHECK enum outcome compose_ports_close(struct cluster *cluster, const struc
 /* Closes all but those of `world`, which is a report (runtime.h), or NULL. */
 MUST_CHECK enum outcome compose_ports_keep(struct cluster *cluster, json_t *world);
 
-/* Where clients connect, as ADDRESS:PORT. False: it has no forward, so nowhere. */
+/* Where clients connect, as ADDRESS:PORT. False: nowhere; it lacks a forward or its address. */
 bool compose_port_address(const struct cluster *cluster, const json_t *port,
                           char text[PORT_ADDRESS_BYTES]);
 

@@ -47,7 +47,7 @@ static json_t *take_service(json_t *all, const char *line)
 /* Lines of later releases are left out. `*service` is the one that ports belong to. */
 static void take_line(json_t *report, const char *line, json_t **service)
 {
-    char word[NAME_MAX + 1];
+    char word[NAME_MAX + 1], address[16] = "";
     unsigned short target, published, world, is_local;
     long long bytes;
     int target_at = 0;
@@ -57,12 +57,12 @@ static void take_line(json_t *report, const char *line, json_t **service)
         *service = take_service(json_object_get(report, "runs"), line);
     } else if (sscanf(line, "one_off %255s", word) == 1) {
         json_object_set_new(*service, "service", json_string(word));
-    } else if (sscanf(line, "port %3s %5hu %5hu %5hu %1hu", word, &target, &published, &world,
-                      &is_local) == 5) {
+    } else if (sscanf(line, "port %3s %5hu %5hu %5hu %1hu %15[0-9.]", word, &target, &published,
+                      &world, &is_local, address) >= 5) {
         json_array_append_new(json_object_get(*service, "ports"),
-                              json_pack("{ss si si si sb}", "protocol", word, "target", target,
+                              json_pack("{ss si si si sb ss}", "protocol", word, "target", target,
                                         "published", published, "world", world, "loopback_only",
-                                        is_local));
+                                        is_local, "address", address));
     } else if (sscanf(line, "mount %*s %255s %n", word, &target_at) == 1) {
         json_object_set_new(json_object_get(*service, "mounts"), line + target_at,
                             json_pack("{ss sb}", "source", word, "is_file",

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/compose/ports.h"
 #include "cluster-sim/command/compose/runtime.h"
+#include "cluster-sim/command/disks/published_ports.h"
 #include "cluster-sim/command/status/status_print.h"
 #include "include/check.h"
 #include "include/world/container_store.h"
@@ -106,8 +107,11 @@ void services_print_table(const struct cluster *cluster, json_t *services)
                member_item(service, "ports", 0) == NULL ? 0 : states,
                services_describe(service, status));
         for (size_t at = 0; (port = member_item(service, "ports", at)) != NULL; at++) {
+            const bool is_closed = published_port_obstacle(cluster, member_text(port, "address"),
+                                                           member_is(port, "protocol", "udp"));
+            const char *nowhere = is_closed ? "(closed)" : "(no forward)";
             printf("%s%s -> %lld/%s", at == 0 ? "  " : ", ",
-                   compose_port_address(cluster, port, address) ? address : "(no forward)",
+                   compose_port_address(cluster, port, address) ? address : nowhere,
                    member_number(port, "target"), member_text(port, "protocol"));
         }
         putchar('\n');

@@ -10,9 +10,11 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/disks/published_ports.h"
 #include "cluster-sim/command/disks/store_file.h"
 #include "cluster-sim/command/state/placement.h"
 #include "replicate/store/store_restore_points.h"
+#include "replicate/store/store_transfer.h"
 
 static_assert(STORE_BLOCK_BYTES == DISK_BLOCK_BYTES, "a page is a block");
 
@@ -223,6 +225,16 @@ static int give_to_all(const struct steps *steps, const struct writing *writing)
     return error;
 }
 
+/* A backup is a stream, so only the new disk lets the world's files be read. */
+static void report_ports(const struct writing *writing)
+{
+    struct store *store = store_file_store(writing->file);
+    store_pin(store);
+    const struct page_view pages = {.base = store_pinned_source(store),
+                                    .pages_max = store_file_machine(writing->file)->pages_max};
+    published_ports_report(&pages, writing->cluster);
+}
+
 enum status first_world_put(const struct cluster *cluster, const struct cluster_secrets *secrets,
                             const struct first_world *world, int *error)
 {
@@ -246,6 +258,10 @@ enum status first_world_put(const struct cluster *cluster, const struct cluster_
             status = import(world, writing.file);
             *error =
                 status == STATUS_OK ? give_to_all(steps, &writing) : store_file_error(writing.file);
+        }
+        if (*error == 0 && status == STATUS_OK && !writing.alone &&
+            placement_of(cluster)->has_world_address) {
+            report_ports(&writing);
         }
         store_file_free(writing.file);
     }

@@ -55,7 +55,8 @@ bool first_world_is_zero(const uint8_t content[DISK_BLOCK_BYTES]);
 
 /* Fill the initial disks. The working directory is the cluster's, with its boot configurations and,
  * for a local cluster, the disks from disk_write_first. If *error is 0: OK, CORRUPT (digest
- * mismatch) or the status of `next`. Otherwise IO_ERROR, and *error is the errno value. */
+ * mismatch) or the status of `next`. Otherwise IO_ERROR, and *error is the errno value. For hosts
+ * it names the published ports that will be closed there (published_ports.h). */
 MUST_CHECK enum status first_world_put(const struct cluster *cluster,
                                        const struct cluster_secrets *secrets,
                                        const struct first_world *world, int *error);

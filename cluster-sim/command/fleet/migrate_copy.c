@@ -5,6 +5,7 @@
 #include "cluster-sim/command/backup/known_repositories.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/disks/published_ports.h"
 #include "cluster-sim/command/history/copy.h"
 #include "cluster-sim/command/nodes/status/past.h"
 #include "cluster-sim/command/nodes/world_source.h"
@@ -73,6 +74,14 @@ static enum outcome create(const struct cluster *cluster, const struct create_op
                                      .accel = place->accel,
                                      .hosts = place->hosts,
                                      .heritage = &heritage};
+    const char *service = published_ports_find_unaddressed(&original->source.pages);
+    if (service != NULL) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "an earlier release published the ports of the service %s, so private "
+                            "ones would open to the network; run `up` first, which keeps its "
+                            "container",
+                            service);
+    }
     copy_inherit_options(&options, cluster, &original->source.boot);
     TRY(read_keys(cluster, original));
     TRY(remember_backups(cluster));

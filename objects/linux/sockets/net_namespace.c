@@ -97,6 +97,14 @@ static int64_t bar(uint64_t argument)
     return 0;
 }
 
+static int64_t narrow(uint64_t argument)
+{
+    struct bridge_narrow request;
+    if (!program_take(&request, argument, sizeof request))
+        return -EFAULT;
+    return publish_narrow(&request) ? 0 : -ENOENT;
+}
+
 int64_t net_namespace_control(const struct socket *socket, uint32_t request, uint64_t argument)
 {
     if (!socket_is_ip(socket))
@@ -106,6 +114,8 @@ int64_t net_namespace_control(const struct socket *socket, uint32_t request, uin
         return -EPERM;
     if (request == BRIDGE_BAR)
         return bar(argument);
+    if (request == BRIDGE_NARROW)
+        return narrow(argument);
     if (request == BRIDGE_ISOLATE)
         return isolate(socket->netns, argument);
     return (request == BRIDGE_JOIN ? join : publish)(socket->netns, argument);

@@ -162,6 +162,7 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
     case BRIDGE_PUBLISH:
     case BRIDGE_ISOLATE:
     case BRIDGE_BAR:
+    case BRIDGE_NARROW:
         return net_namespace_control(socket, (uint32_t)request, argument);
     default:
         return interfaces_control(socket->netns, request, argument);

@@ -16,7 +16,8 @@ struct published_port {
     struct udp_nat *udp;
     uint16_t port; /* in the namespace */
     uint8_t netns;
-    uint8_t reserved[5];
+    uint8_t address[4]; /* of BRIDGE_NARROW */
+    uint8_t reserved[1];
 };
 
 STATE_VARIABLE(struct published_port[PUBLISHED_PORTS_MAX], published_ports);
@@ -69,6 +70,21 @@ enum network_status publish_add(unsigned netns, const struct bridge_publish *req
     return status;
 }
 
+bool publish_narrow(const struct bridge_narrow *request)
+{
+    for (unsigned i = 0; i < STATE(published_count); i++) {
+        struct published_port *entry = &STATE(published_ports)[i];
+        const bool is_tcp = entry->tcp != NULL;
+        if (netns_host(entry->netns) == request->host &&
+            request->protocol == (is_tcp ? IP_PROTO_TCP : IP_PROTO_UDP) &&
+            request->world_port == (is_tcp ? entry->tcp->local_port : udp_nat_port(entry->udp))) {
+            memcpy(entry->address, request->address, sizeof entry->address);
+            return true;
+        }
+    }
+    return false;
+}
+
 void publish_remove_all(unsigned netns)
 {
     for (unsigned i = STATE(published_count); i-- > 0;) {
@@ -83,12 +99,32 @@ void publish_remove_all(unsigned netns)
     }
 }
 
-struct tcp_pcb_listen *publish_find_listener(const ip_addr_t *address, uint16_t port)
+/* Of the IPv4 packet that lwIP is processing. */
+static bool admits_packet(const struct published_port *entry)
+{
+    ip4_addr_t own;
+    memcpy(&own, entry->address, sizeof own);
+    return ip4_addr_isany_val(own) || bridge_is_workstation(ip_current_src_addr()) ||
+           (ip4_addr_isloopback(&own) ? ip4_addr_isloopback(ip4_current_dest_addr())
+                                      : ip4_addr_eq(&own, ip4_current_dest_addr()));
+}
+
+bool publish_admits_datagram(const struct udp_nat *nat)
+{
+    for (unsigned i = 0; i < STATE(published_count); i++) {
+        if (STATE(published_ports)[i].udp == nat)
+            return admits_packet(&STATE(published_ports)[i]);
+    }
+    return false;
+}
+
+static struct tcp_pcb_listen *find_listener(const ip_addr_t *address, u16_t port, bool for_packet)
 {
     for (unsigned i = 0; i < STATE(published_count); i++) {
         const struct published_port *entry = &STATE(published_ports)[i];
         if (entry->tcp == NULL || entry->tcp->local_port != port ||
-            !ports_overlap(&entry->tcp->local_ip, address))
+            !ports_overlap(&entry->tcp->local_ip, address) ||
+            (for_packet && !admits_packet(entry)))
             continue;
         const struct endpoint member = bridge_endpoint(netns_host(entry->netns), 0);
         const ip_addr_t inner = endpoint_address(&member);
@@ -96,6 +132,16 @@ struct tcp_pcb_listen *publish_find_listener(const ip_addr_t *address, uint16_t 
                                                  entry->port);
     }
     return NULL;
+}
+
+struct tcp_pcb_listen *publish_find_listener(const ip_addr_t *address, uint16_t port)
+{
+    return find_listener(address, port, false);
+}
+
+struct tcp_pcb_listen *publish_admit_segment(const ip_addr_t *address, uint16_t port)
+{
+    return find_listener(address, port, true);
 }
 
 unsigned publish_count(void)

@@ -9,6 +9,7 @@
 #include "objects/network/datagram/private.h"
 #include "objects/network/endpoint_lwip.h"
 #include "objects/network/netns/bridge.h"
+#include "objects/network/netns/publish.h"
 #include "objects/network/pools.h"
 #include "objects/network/ports.h"
 #include "objects/network/vlan_link.h"
@@ -93,7 +94,7 @@ static void udp_nat_receive(void *argument, struct udp_pcb *outer, struct pbuf *
     struct udp_nat *nat = argument;
     const struct udp_nat_peer peer = {*ip_2_ip4(source), *ip4_current_dest_addr(), source_port};
     const struct endpoint from = shown(&peer), to = bridge_endpoint(netns_host(nat->netns), 0);
-    if (nat->owner == NULL) {
+    if (nat->owner == NULL && publish_admits_datagram(nat)) {
         remember(nat, &peer);
     } else if (find_peer(nat, &from) == NULL) {
         (void)pbuf_free(data);
@@ -210,6 +211,11 @@ enum network_status udp_nat_open(const ip_addr_t *address, uint16_t world_port, 
     udp_recv(outer, gate_udp_nat_receive, nat);
     *made = STATE(udp_nats) = nat;
     return NETWORK_OK;
+}
+
+uint16_t udp_nat_port(const struct udp_nat *nat)
+{
+    return nat->outer->local_port;
 }
 
 void udp_nat_close(struct udp_nat *nat)

@@ -16,6 +16,8 @@ struct udp_nat;
 /* Maps `world_port` (0: a free one) at `address` to `port`. The caller owns *made. IN_USE, FULL. */
 enum network_status udp_nat_open(const struct ip_addr *address, uint16_t world_port, unsigned netns,
                                  uint16_t port, struct udp_nat **made);
+/* Its port of the world. */
+uint16_t udp_nat_port(const struct udp_nat *nat);
 void udp_nat_close(struct udp_nat *nat);
 
 /* `source` has reached `port` over the bridge, so replies to it are no longer translated. */

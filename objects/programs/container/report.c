@@ -68,7 +68,7 @@ void report_services(bool checks)
                file_exists(spec_path(spec, "rootfs")) ? state_name(&state) : "down",
                state.exit_code, state.restarts, state.since, health, spec_text(spec, "image", "-"));
         for (size_t i = 0; i < ports.count; i++)
-            printf("port %s\n", ports.items[i]);
+            printf("port %s %s\n", ports.items[i], spec_field(spec, "address", i));
         if (spec->is_one_off)
             printf("one_off %s\n", spec_text(spec, "one_off", ""));
         report_mounts(spec);

@@ -66,6 +66,8 @@ class NewCluster(Compose):
                 ({"image": self.project.save("idle")}, "names a program"),
                 ({"image": self.project.save("odd", Cmd=["sh"], StopSignal="X")}, "StopSignal"),
                 ({"ports": [f"{taken}:80"]}, "already in use"),
+                ({"ports": ["192.0.2.1::80"]}, "does not have that address"),
+                ({"ports": ["[2001:db8::1]::80"]}, "IPv4"),
                 ({"ports": ["100-200"]}, "at most 64 ports"),
                 ({"volumes": ["./proc:/host:ro"]}, "cannot see"),
                 ({"volumes": ["./pipe:/pipe"]}, "a pipe"),

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/compose/file/keys.h"
 #include "cluster-sim/command/compose/file/limits.h"
 #include "cluster-sim/command/compose/file/message.h"
+#include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
 
 /* The parts of an entry. An absent one is empty. */
@@ -77,10 +78,10 @@ static bool parse_range(const struct item *item, const char *text, long least,
 }
 
 /* A port that differs only in its host address is the same forward. */
-static const json_t *find_port(const json_t *ports, const json_t *port)
+static json_t *find_port(const json_t *ports, const json_t *port)
 {
     for (size_t index = 0; index < json_array_size(ports); index++) {
-        const json_t *other = json_array_get(ports, index);
+        json_t *other = json_array_get(ports, index);
         if (member_number(other, "target") == member_number(port, "target") &&
             member_number(other, "published") == member_number(port, "published") &&
             strcmp(member_text(other, "protocol"), member_text(port, "protocol")) == 0) {
@@ -90,6 +91,28 @@ static const json_t *find_port(const json_t *ports, const json_t *port)
     return NULL;
 }
 
+/* A port has one address. Its twin for IPv6 gives way to that for IPv4. */
+static bool merge_twin(const struct item *item, json_t *kept, const json_t *twin)
+{
+    const char *one = member_text_or(kept, "host_ip", "0.0.0.0");
+    const char *other = member_text_or(twin, "host_ip", "0.0.0.0");
+    if (strcmp(one, other) == 0) {
+        return true;
+    }
+    if (text_is_among(other, "::, ::1")) {
+        item_notice(item, "ignored: %s publishes this port on another address",
+                    member_text(kept, "at"));
+    } else if (text_is_among(one, "::, ::1")) {
+        item_notice(item, "the port opens only on this address, not on %s", one);
+        json_object_set_new(kept, "host_ip", json_string(other));
+    } else {
+        item_error(item, "%s publishes this port on another address; keep only one of the two",
+                   member_text(kept, "at"));
+        return false;
+    }
+    return true;
+}
+
 static bool add_port(const struct item *item, json_t *ports, json_t *port)
 {
     struct reader *reader = item->reader;
@@ -97,15 +120,9 @@ static bool add_port(const struct item *item, json_t *ports, json_t *port)
         item_stop(item, "more than %d ports are published; use smaller ranges", PROJECT_PORTS_MAX);
         return false;
     }
-    const json_t *same = find_port(ports, port);
+    json_t *same = find_port(ports, port);
     if (same != NULL) {
-        const json_t *kept = json_object_get(same, "host_ip");
-        const json_t *wanted = json_object_get(port, "host_ip");
-        if (kept != wanted && !json_equal(kept, wanted)) {
-            item_notice(item, "ignored: %s publishes this port on another address",
-                        member_text(same, "at"));
-        }
-        return true;
+        return merge_twin(item, same, port);
     }
     const json_int_t published = member_number(port, "published");
     const char *name = reader_format(reader, "%lld/%s", published, member_text(port, "protocol"));

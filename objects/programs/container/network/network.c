@@ -1,5 +1,6 @@
 #include "objects/programs/container/network/network.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
@@ -66,6 +67,16 @@ static void confine(int control, const struct spec *spec)
         .is_barred = strcmp(spec_text(spec, "workstation", ""), "barred") == 0};
     if (ioctl(control, BRIDGE_BAR, &bar) != 0 && errno != ENOENT)
         must(-1, "confine %s", spec->name);
+    struct spec_port port;
+    for (size_t i = 0; spec_port(spec, i, &port); i++) {
+        struct bridge_narrow narrow = {.world_port = port.world_port,
+                                       .protocol = port.is_udp ? IPPROTO_UDP : IPPROTO_TCP,
+                                       .host = (uint8_t)bar.host};
+        if (inet_pton(AF_INET, spec_field(spec, "address", i), narrow.address) != 1)
+            die("the spec of %s is damaged; run `up` again", spec->name);
+        if (ioctl(control, BRIDGE_NARROW, &narrow) != 0 && errno != ENOENT)
+            must(-1, "confine port %u of the world", port.world_port);
+    }
 }
 
 /* The lock keeps a supervisor that starts during `up` from applying the replaced spec last. */
