@@ -50,7 +50,7 @@ static const struct form {
     enum item_kind from, to;
     void (*add)(struct item *converted, struct item *entry);
 } forms[] = {
-    {"environment", ITEM_LIST, ITEM_MAPPING, add_variable},
+    {"environment, sysctls", ITEM_LIST, ITEM_MAPPING, add_variable},
     {"depends_on", ITEM_LIST, ITEM_MAPPING, add_dependency},
     {"networks", ITEM_LIST, ITEM_MAPPING, add_network},
     {"extra_hosts", ITEM_MAPPING, ITEM_LIST, add_hosts},

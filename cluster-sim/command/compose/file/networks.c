@@ -6,6 +6,7 @@
 #include "cluster-sim/command/compose/file/keys.h"
 #include "cluster-sim/command/compose/file/limits.h"
 #include "cluster-sim/command/compose/file/message.h"
+#include "cluster-sim/command/compose/file/privileges.h"
 #include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
 #include "include/world/container_network.h"
@@ -73,13 +74,22 @@ static json_t *network_name_value(const struct item *item)
     return name_value(item, PROJECT_NAME_BYTES_MAX);
 }
 
+static void check_driver(const struct item *item, json_t *network)
+{
+    (void)network;
+    if (text_is_among(item->text, "none, null")) {
+        item_error(item, "not supported: use \"internal: true\", or \"network_mode: none\"");
+    }
+}
+
 void networks_parse_definition(const struct item *item, json_t *project)
 {
     static const struct key keys[] = {
         {"name", .value = network_name_value},
         {"internal", .value = value_boolean},
-        {"driver", .ignored = "every network is a bridge in the world", .unless = "bridge"},
-        {"driver_opts", .ignored = shared},
+        {"driver", .ignored = "every network is a bridge in the world", .unless = "bridge",
+         .read = check_driver},
+        {"driver_opts", .ignored = shared, .read = privileges_check_settings},
         {"enable_ipv4", .ignored = shared, .unless = "true"},
         {"enable_ipv6", .ignored = shared, .unless = "false"},
         {"external", .ignored = "only this project's services are on it", .unless = "false"},

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/compose/file/array.h"
 #include "cluster-sim/command/compose/file/keys.h"
 #include "cluster-sim/command/compose/file/message.h"
+#include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
 
 /* By their numbers in capabilities(7). */
@@ -127,8 +128,39 @@ void privileges_parse_security_opt(const struct item *item, json_t *service)
         struct item flag = *item;
         flag.text = value != NULL ? value : "true";
         json_object_set_new(service, "no_new_privileges", value_boolean(&flag));
-    } else if (value_expect(item, ITEM_SCALAR)) {
+    } else if (text_is_among(reader_format(item->reader, "%s=%s", name, value != NULL ? value : ""),
+                             "seccomp=unconfined, apparmor=unconfined, systempaths=unconfined, "
+                             "label=disable, disable=, writable-cgroups=true, writable-cgroups=")) {
         item_notice(item, "\"%.64s\" is ignored: only no-new-privileges is applied", name);
+    } else if (value_expect(item, ITEM_SCALAR)) {
+        item_error(item, "\"%.64s\" " PRIVILEGES_UNENFORCED, name);
+    }
+}
+
+/* Settings whose names are free, with the values that restrict nothing that a world allows. */
+static const struct restriction {
+    const char *name, *unless;
+} restrictions[] = {
+    {"net.ipv4.ip_unprivileged_port_start", "0"},
+    {"net.ipv4.icmp_echo_ignore_all", "0"},
+    {"net.ipv4.ping_group_range", "0 2147483647, 0 65535"},
+    {"com.docker.network.bridge.enable_icc", "true, 1"},
+    {"com.docker.network.bridge.enable_ip_masquerade", "true, 1"},
+    {"com.docker.network.bridge.gateway_mode_ipv4", "nat, nat-unprotected"},
+    {"com.docker.network.bridge.host_binding_ipv4", "0.0.0.0"},
+    {"com.docker.network.bridge.inhibit_ipv4", "false, 0"},
+};
+
+void privileges_check_settings(const struct item *item, json_t *unused)
+{
+    (void)unused;
+    for (const struct item *entry = item_first(item); entry != NULL; entry = item_next(entry)) {
+        for (size_t at = 0; at < sizeof restrictions / sizeof *restrictions; at++) {
+            if (entry->key != NULL && strcmp(entry->key, restrictions[at].name) == 0 &&
+                !text_is_among(value_typed(entry), restrictions[at].unless)) {
+                item_error(entry, "it " PRIVILEGES_UNENFORCED);
+            }
+        }
     }
 }
 

@@ -30,6 +30,7 @@ static const char no_sharing[] = "each service has namespaces of its own; remove
 static const char no_replicas[] = "a service runs once, and the cluster replicates it; set it to 1";
 static const char no_hooks[] =
     "hooks are not run; move the command into the entrypoint or into a service";
+static const char unenforced[] = "it " PRIVILEGES_UNENFORCED;
 static const char no_plugins[] = "there are no Docker plugins; use a service with an image";
 
 static void read_image(const struct item *item, json_t *service)
@@ -184,7 +185,6 @@ static const struct key service_keys[] = {
     {"cpuset", .ignored = no_cpu_limits},
     {"credential_spec", .ignored = for_windows},
     {"develop", .ignored = "files are not watched"},
-    {"isolation", .ignored = for_windows, .unless = "default"},
     {"label_file", .ignored = no_labels},
     {"labels", .ignored = no_labels},
     {"logging", .ignored = "output goes to the service's log in the world"},
@@ -195,8 +195,8 @@ static const struct key service_keys[] = {
     {"oom_kill_disable", .ignored = only_memory_limit, .unless = "false"},
     {"pull_refresh_after", .ignored = "images are not pulled on a schedule"},
     {"storage_opt", .ignored = "services share the world's storage without quotas"},
-    {"sysctls", .ignored = "kernel parameters keep the world's values"},
-    {"userns_mode", .ignored = "services use the world's user IDs", .unless = "host"},
+    {"sysctls", .ignored = "kernel parameters keep the world's values",
+     .read = privileges_check_settings},
 
     {"cgroup", .refused = no_sharing, .unless = "private"},
     {"device_cgroup_rules", .refused = no_devices},
@@ -204,6 +204,7 @@ static const struct key service_keys[] = {
     {"external_links", .refused = "there are no other containers; use \"extra_hosts\""},
     {"gpus", .refused = no_devices},
     {"ipc", .refused = no_sharing, .unless = "private, shareable"},
+    {"isolation", .refused = unenforced, .unless = "default, process"},
     {"models", .refused = no_plugins},
     {"network_mode", .refused = "use host, none or bridge, or connect services by \"networks\"",
      .unless = "bridge, default, host, none"},
@@ -220,6 +221,7 @@ static const struct key service_keys[] = {
     {"scale", .refused = no_replicas, .unless = "1"},
     {"use_api_socket", .refused = "a world has no Docker socket; remove this key",
      .unless = "false"},
+    {"userns_mode", .refused = unenforced, .unless = "host"},
     {"uts", .refused = no_sharing},
     {0},
 };

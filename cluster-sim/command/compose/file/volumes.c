@@ -9,6 +9,7 @@
 #include "cluster-sim/command/compose/file/limits.h"
 #include "cluster-sim/command/compose/file/message.h"
 #include "cluster-sim/command/compose/file/mounts.h"
+#include "cluster-sim/command/compose/file/privileges.h"
 #include "cluster-sim/command/compose/file/text.h"
 #include "cluster-sim/command/compose/file/value.h"
 
@@ -106,6 +107,10 @@ static void parse_option(const struct item *item, const char *option, json_t *en
         item_notice(item,
                     "the option \"%s\" is ignored: it concerns the file systems of a Docker host",
                     option);
+    } else if (text_is_among(option, "noexec, nosuid")) {
+        item_error(item, "\"%s\" " PRIVILEGES_UNENFORCED, option);
+    } else if (strcasecmp(option, "ro") == 0 || text_is_among(option, "readonly, read_only")) {
+        item_error(item, "the option \"%s\" is unknown; write ro", option);
     } else {
         item_notice(item, "the unknown option \"%.64s\" is ignored; use ro, rw or nocopy", option);
     }
