@@ -177,7 +177,8 @@ class Workstation(Case):
             self.check(f"bar({arguments})", error)
 
     def test_it_reaches_a_narrowed_port_only_as_the_gateway(self):
-        self.check("a = join(2); la = listen(a, 80); publish(a, 80, 80); narrow(2, 80, '127.0.0.1')")
+        self.check("a = join(2); la = listen(a, 80); publish(a, 80, 80)\n"
+                   "narrow(2, 80, '127.0.0.1')")
         for gateway, port, flag in (WORKSTATION, 9, Tap.SYN), ("10.77.0.3", 10, Tap.RST):
             self.world.command(f"gateway {gateway}")
             self.tap.address = gateway

@@ -217,8 +217,8 @@ static const char *find_obstacle(const struct plan *plan, const json_t *port)
                : "--listen does not include that address";
 }
 
-/* Sets `address`, which is the file's wish wherever the cluster runs; `loopback_only`; and `listen`:
- * the address of its forward. */
+/* Sets `address`, which is the file's wish wherever the cluster runs; `loopback_only`; and
+ * `listen`: the address of its forward. */
 static const char *plan_address(const struct plan *plan, json_t *port)
 {
     const char *written = member_text(port, "host_ip"), *address = ipv4_address(written);

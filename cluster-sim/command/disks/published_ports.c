@@ -71,10 +71,10 @@ static const char *find_entry(const char *at, const char *end, const char *key)
 static void check_spec(struct survey *survey, const char *service, const char *end)
 {
     const char *port = survey->spec, *wish = survey->spec;
-    char protocol[4], number[6], loopback_only[2], address[INET_ADDRSTRLEN];
+    char protocol[4], number[6], is_private[2], address[INET_ADDRSTRLEN];
     for (; (port = find_entry(port, end, "port=")) < end; port += strlen(port)) {
         wish = find_entry(wish, end, "address=");
-        if (sscanf(port, "port=%3[a-z] %*s %*s %5[0-9] %1s", protocol, number, loopback_only) != 3) {
+        if (sscanf(port, "port=%3[a-z] %*s %*s %5[0-9] %1s", protocol, number, is_private) != 3) {
             return;
         }
         if (sscanf(wish, "address=%15[0-9.]", address) == 1) {
@@ -88,7 +88,7 @@ static void check_spec(struct survey *survey, const char *service, const char *e
                          "and run `up`",
                          service, address, number, protocol, obstacle);
             }
-        } else if (loopback_only[0] == '0') {
+        } else if (is_private[0] == '0') {
             text_copy(survey->unaddressed, sizeof survey->unaddressed, service);
             if (survey->cluster != NULL) {
                 progress("%s: an earlier release published the port %s/%s, so until the next `up` "

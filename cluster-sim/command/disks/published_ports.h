@@ -1,7 +1,7 @@
 /* What the addresses of a Compose application's ports mean on hosts.
  *
  * The world enforces them wherever it runs (BRIDGE_NARROW). This module only tells the user, from
- * the specs in a stored world (include/world/container_store.h). It skips those that are damaged. */
+ * the specs in a stored world (include/world/container_store.h). It skips damaged ones. */
 #ifndef EIDOLON_COMMAND_DISKS_PUBLISHED_PORTS_H
 #define EIDOLON_COMMAND_DISKS_PUBLISHED_PORTS_H
 

@@ -123,8 +123,7 @@ static struct tcp_pcb_listen *find_listener(const ip_addr_t *address, u16_t port
     for (unsigned i = 0; i < STATE(published_count); i++) {
         const struct published_port *entry = &STATE(published_ports)[i];
         if (entry->tcp == NULL || entry->tcp->local_port != port ||
-            !ports_overlap(&entry->tcp->local_ip, address) ||
-            (for_packet && !admits_packet(entry)))
+            !ports_overlap(&entry->tcp->local_ip, address) || (for_packet && !admits_packet(entry)))
             continue;
         const struct endpoint member = bridge_endpoint(netns_host(entry->netns), 0);
         const ip_addr_t inner = endpoint_address(&member);

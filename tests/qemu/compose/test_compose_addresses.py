@@ -87,7 +87,8 @@ class Addresses(Site):
 class PreviousRelease(Site):
     def test_migrate_waits_for_an_up_that_records_the_addresses(self):
         ports = {"web": "8080:80", "db": "127.0.0.1:5432:80"}
-        file = self.project.describe({name: {"ports": [ports[name]]} for name in ports}, name="shop")
+        services = {name: {"ports": [port]} for name, port in ports.items()}
+        file = self.project.describe(services, name="shop")
         old = compat.released_command(self.folder(), compat.PREVIOUS)
         self.assertExit(self.client.run(old, "up", "c", file, *SIZES, env=self.environment,
                                         cwd=self.place, timeout=400), OK)

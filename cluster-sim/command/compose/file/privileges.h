@@ -17,7 +17,7 @@
 void privileges_parse_cap_drop(const struct item *item, json_t *service);
 void privileges_parse_cap_add(const struct item *item, json_t *service);
 void privileges_parse_security_opt(const struct item *item, json_t *service);
-/* For `sysctls` and `driver_opts`, which are otherwise ignored: refuses the entries that restrict. */
+/* For `sysctls` and `driver_opts`, which are otherwise ignored: refuses entries that restrict. */
 void privileges_check_settings(const struct item *item, json_t *unused);
 void privileges_parse_ulimit(const struct item *item, json_t *service);
 

@@ -62,9 +62,9 @@ static int open_control(void)
 /* ENOENT: it does not run, and its next supervisor will do this. */
 static void confine(int control, const struct spec *spec)
 {
-    const struct bridge_bar bar = {
-        .host = (uint32_t)spec_number(spec, "host", 0),
-        .is_barred = strcmp(spec_text(spec, "workstation", ""), "barred") == 0};
+    const struct bridge_bar bar = {.host = (uint32_t)spec_number(spec, "host", 0),
+                                   .is_barred =
+                                       strcmp(spec_text(spec, "workstation", ""), "barred") == 0};
     if (ioctl(control, BRIDGE_BAR, &bar) != 0 && errno != ENOENT)
         must(-1, "confine %s", spec->name);
     struct spec_port port;
