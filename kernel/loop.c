@@ -384,12 +384,16 @@ static uint64_t flush_output(void)
 }
 
 /* True: that has stopped the world, so the node has work. */
-static bool preempt_for_frames(struct node *node)
+static bool preempt_for_news(struct node *node)
 {
     if (!has_programs(node) || !node_world_runnable(node)) {
         return false;
     }
-    programs_heed_frames(node, (struct user_registers *)node_world_registers(node));
+    struct user_registers *registers = (struct user_registers *)node_world_registers(node);
+    programs_heed_history(node, registers);
+    if (node_world_runnable(node)) {
+        programs_heed_frames(node, registers);
+    }
     return !node_world_runnable(node);
 }
 
@@ -433,7 +437,7 @@ void loop_run(struct node *node, bool is_emulated)
 
         const uint64_t now_ns = timer_now_ns();
         deadline_ns = earliest(deadline_ns, devices_deadline_ns(now_ns));
-        more |= preempt_for_frames(node);
+        more |= preempt_for_news(node);
         if (node_world_runnable(node)) {
             give_turn(node, now_ns, more ? now_ns : deadline_ns);
         } else if (!more && deadline_ns > now_ns) {

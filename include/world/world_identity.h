@@ -1,5 +1,5 @@
-/* Lets a program notice that its world was rewound, restored or cloned. The Linux layer and the
- * relay of object links include this file. */
+/* Lets a program notice that its world was rewound, restored or cloned. The Linux layer, its
+ * Python and the relay of object links include this file. */
 #ifndef EIDOLON_WORLD_IDENTITY_H
 #define EIDOLON_WORLD_IDENTITY_H
 
@@ -15,5 +15,9 @@ struct world_identity {
 };
 
 static_assert(sizeof(struct world_identity) == 24, "the ABI");
+
+/* The vDSO holds `history` at this offset, for programs that cannot afford a system call. It is
+ * current before any thread continues in a new history. */
+#define WORLD_HISTORY_VDSO_OFFSET 0x8f8
 
 #endif

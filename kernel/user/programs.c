@@ -472,6 +472,24 @@ void programs_preempt(struct node *node, struct user_registers *registers)
     }
 }
 
+void programs_heed_history(struct node *node, struct user_registers *registers)
+{
+    static uint64_t announced;
+    uint64_t history = announced;
+    if (!take_own(node, registers, ABI_INFO_ADDRESS + offsetof(struct abi_info, history), &history,
+                  sizeof history)) {
+        return;
+    }
+    if (history == announced) {
+        return;
+    }
+    registers->tick_used_ns = registers->tick_ns;
+    programs_preempt(node, registers);
+    if (node_world_runnable(node)) {
+        announced = history;
+    }
+}
+
 void programs_heed_frames(struct node *node, struct user_registers *registers)
 {
     if (registers->tick_used_ns < registers->tick_ns &&

@@ -31,6 +31,9 @@ bool programs_serve_lent(struct node *node, struct user_registers *registers,
 uint64_t programs_tick_due_ns(const struct user_registers *registers, uint64_t now_ns);
 /* Ring 3 has run for `took_ns`: its tick or its watchdog may be due. */
 void programs_count_time(struct node *node, struct user_registers *registers, uint64_t took_ns);
+/* Before a turn: a new history begins with a tick, so that the world learns of it before the
+ * interrupted program continues. The world may have to wait then. */
+void programs_heed_history(struct node *node, struct user_registers *registers);
 /* Before a turn: a frame that waits may bring the tick forward. The world may have to wait then. */
 void programs_heed_frames(struct node *node, struct user_registers *registers);
 /* Deliver a tick now, due or not. The world may have to wait for room instead. */

@@ -17,11 +17,12 @@ cpython_flags := -std=gnu17 $(own_warnings) -I. -DNDEBUG --sysroot=$(cpython_roo
 	$(addprefix -isystem $(cpython_root)/usr/include/,python$(cpython_version) x86_64-linux-gnu) \
 	-isystem $(linux_include) $(hardening)
 cpython_wraps := _PyThreadState_Swap PyEval_RestoreThread PyErr_CheckSignals \
-	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create
+	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create \
+	dlopen PyType_FromModuleAndSpec
 cpython_modules := $(wildcard objects/python/*/*.py objects/python/rpc/*/*.py)
 
 $(build)/cpython/python3: $(cpython_sources) $(wildcard objects/python/*.h) objects/world/python/requests.h \
-		objects/python/cpython.mk $(cpython_stamp) $(linux_include)/stamp
+		include/world/world_identity.h objects/python/cpython.mk $(cpython_stamp) $(linux_include)/stamp
 	$(call say,CC,'objects/python')
 	@mkdir -p $(@D)
 	$(quiet)$(CC) $(cpython_flags) -O2 -fno-lto -fno-pie -no-pie -s $(cpython_sources) \

@@ -1,7 +1,7 @@
 /* The world's interpreter. With PYTHON_SERVES it serves all sessions; else it acts as `python3`.
  *
- * The linker (--wrap, cpython.mk) redirects three of CPython's calls here, four to lock.c and one
- * to crashes.c. CPython is otherwise unchanged. */
+ * The linker (--wrap, cpython.mk) redirects three of CPython's calls here, four to lock.c, two
+ * to entropy.c and one to crashes.c. CPython is otherwise unchanged. */
 #define Py_BUILD_CORE
 #include <Python.h>
 

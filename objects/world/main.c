@@ -124,6 +124,7 @@ static uint64_t poll(uint64_t now_ns)
     live_update_poll();
     live_update_reply();
     if (history_is_new()) {
+        vdso_update();
         network_end_history();
         python_begin_history();
         servers_begin_history();
@@ -170,6 +171,8 @@ static void enter(struct thread *thread)
 {
     desktop_note_turn(thread);
     task_enter(thread);
+    if (history_is_new()) /* it was frozen after this round's poll */
+        vdso_update();
 }
 
 KEPT(001)

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "include/world/world_identity.h"
+#include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/linux/entry/registers.h"
 #include "objects/linux/files/tree.h"
@@ -12,6 +14,8 @@
 enum { ENTRIES_AT = 0x800, DIRECT_AT = 0x900, DIRECT_BYTES = 0x80, DIRECT_COUNT = 3 };
 enum { CODE_END = DIRECT_AT + DIRECT_COUNT * DIRECT_BYTES };
 enum { LOAD_BYTES = 7, JUMP_BYTES = 5, OPCODE_JUMP = 0xe9 };
+
+static_assert(WORLD_HISTORY_VDSO_OFFSET + sizeof(uint64_t) == DIRECT_AT, "behind the entries");
 
 extern const uint8_t vdso_image[], vdso_image_end[];
 
@@ -41,11 +45,13 @@ static void redirect(uint8_t page[CODE_END])
 
 void vdso_update(void)
 {
+    const uint64_t history = abi_info()->history;
     uint8_t page[CODE_END] = {0};
     if (vdso_inode.open_count == 0)
         return;
     (void)inode_read(&vdso_inode, 0, page, ENTRIES_AT);
     memcpy(page + ENTRIES_AT, vdso_image + ENTRIES_AT, CODE_END - ENTRIES_AT);
+    memcpy(page + WORLD_HISTORY_VDSO_OFFSET, &history, sizeof history);
     redirect(page);
     (void)inode_write(&vdso_inode, 0, page, sizeof page); /* it has its page, so this cannot fail */
 }

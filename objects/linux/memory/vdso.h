@@ -14,7 +14,8 @@ uint64_t vdso_map(struct space *space);
 /* Up to release 0.3.2 the vDSO jumped into the Linux layer's code, which isolation forbids. */
 
 /* Patches such a page after a live update. No instruction moves, and only the first of each
- * function changes, so threads may be suspended anywhere in it. */
+ * function changes, so threads may be suspended anywhere in it. Also stores the history there
+ * (include/world/world_identity.h). */
 void vdso_update(void);
 /* Handles the fault of a thread that had already loaded the old jump target. If `address` is such a
  * target, emulates the function with the arguments in `registers`. */

@@ -220,6 +220,11 @@ void programs_count_time(struct node *node, struct user_registers *registers, ui
     (void)node, (void)registers, (void)took_ns;
 }
 
+void programs_heed_history(struct node *node, struct user_registers *registers)
+{
+    (void)node, (void)registers;
+}
+
 void programs_heed_frames(struct node *node, struct user_registers *registers)
 {
     (void)node, (void)registers;

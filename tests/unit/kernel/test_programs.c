@@ -402,6 +402,24 @@ TEST(test_programs_frame_brings_the_tick_forward, set_up, tear_down)
     assert_int_equal(world_registers.tick_used_ns, 0);
 }
 
+TEST(test_programs_new_history_begins_with_one_tick, set_up, tear_down)
+{
+    struct abi_watch *watch = watch_and_tick();
+    struct abi_info *info =
+        programs_world_page((ABI_INFO_ADDRESS - ABI_WORLD_BASE) / ABI_PAGE_BYTES);
+    watch->quiet_until_ns = UINT64_MAX;
+    (void)leave();
+    programs_heed_history(NULL, &world_registers);
+    assert_true(world_registers.rip != world_registers.tick_handler);
+    info->history++;
+    programs_heed_history(NULL, &world_registers);
+    assert_true(world_registers.rip == world_registers.tick_handler);
+    world_registers.rip = 0x400000;
+    (void)leave();
+    programs_heed_history(NULL, &world_registers);
+    assert_true(world_registers.rip != world_registers.tick_handler);
+}
+
 /* Whether that page is there, and has been written to, is nothing that a program may find out. */
 TEST(test_programs_touching_the_worlds_memory_are_told_of_with_closed_keys, set_up, tear_down)
 {
