@@ -25,6 +25,18 @@ struct heir {
     struct backup_input input;
 };
 
+/* The backup of an offline clone is as dangerous to the original's devices as that clone. */
+static unsigned reach_of(const struct heir *heir)
+{
+    return heir->options->clone || heir->input.content.facts.is_offline != 0 ? HOSTS_OFFLINE
+                                                                             : HOSTS_NO_CLONE;
+}
+
+static bool goes_online(const struct heir *heir)
+{
+    return heir->options->online && reach_of(heir) == HOSTS_OFFLINE;
+}
+
 /* --- The new cluster's directory --- */
 
 static int take_keys(void *context, struct cluster *cluster, struct cluster_secrets *secrets)
@@ -36,6 +48,9 @@ static int take_keys(void *context, struct cluster *cluster, struct cluster_secr
     }
     if (error == 0 && heir->options->clone && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(heir->options->directory);
+    }
+    if (error == 0 && goes_online(heir)) {
+        error = file_write(GOES_ONLINE_FILE, "", 0);
     }
     if (error == 0 && heir->input.entry != NULL) {
         error = known_repositories_mark_unknown();
@@ -89,14 +104,6 @@ static int take_world(void *context, const struct cluster *cluster,
 
 /* --- The command --- */
 
-/* The backup of an offline clone is as dangerous to the original's devices as that clone. */
-static unsigned reach_of(const struct heir *heir)
-{
-    return heir->options->clone || heir->input.content.facts.is_offline != 0
-               ? restore_options_reach(heir->options)
-               : HOSTS_NO_CLONE;
-}
-
 static void report(const struct heir *heir)
 {
     unsigned hosts = heir->options->hosts.count;
@@ -129,7 +136,12 @@ static void report(const struct heir *heir)
                  heir->input.content.owner[0] == 0 ? ", except the owner's, which the backup lacks"
                                                    : "");
     }
-    offline_report(reach_of(heir), shown);
+    if (goes_online(heir)) {
+        progress("%s", offline_describe_ending(shown));
+    } else {
+        offline_report(reach_of(heir), shown);
+        progress("`start` names the services that use TLS, and so repeat their random numbers");
+    }
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);

@@ -18,6 +18,7 @@
 #include "cluster-sim/command/compose/runtime.h"
 #include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/resume/online.h"
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/settings/resize.h"
@@ -186,10 +187,10 @@ enum outcome place_start(struct cluster *cluster)
     static struct cluster_status status;
     status_collect(cluster, &status);
     if (strcmp(status.world_state, "running") == 0) {
-        return world_code_check(cluster, services_welcome(cluster));
+        return online_if_due(cluster, world_code_check(cluster, services_welcome(cluster)));
     }
-    const enum outcome outcome =
-        world_code_check(cluster, start_cluster(cluster, START_WHILE_PROGRESS));
+    const enum outcome outcome = online_if_due(
+        cluster, world_code_check(cluster, start_cluster(cluster, START_WHILE_PROGRESS)));
     return allow_interrupts(outcome == OUTCOME_DEGRADED ? OUTCOME_OK : outcome);
 }
 

@@ -38,7 +38,7 @@ struct making {
     const char *home;              /* options.directory is relative to this */
     struct copy *copy;             /* NULL: it is a clone */
     struct world_source *source;
-    bool has_loss;
+    bool goes_online, has_loss;
     enum status read; /* what the source said last */
 };
 
@@ -90,6 +90,9 @@ static int generate_keys(void *context, struct cluster *cluster, struct cluster_
     } else if (error == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
         error = settings_write_rename(making->options.directory);
         error = error != 0 ? error : file_write(RESTORED_FILE, "", 0);
+    }
+    if (error == 0 && making->goes_online) {
+        error = file_write(GOES_ONLINE_FILE, "", 0);
     }
     error = error != 0 ? error : ssh_keys_draw(cluster, &secrets->ssh);
     return error == 0 && making->copy != NULL && making->source->ring.count > 1
@@ -228,15 +231,17 @@ enum outcome copy_clone(struct cluster *cluster, const struct restore_point *poi
                     .nodes = hosts != 0 ? hosts : node_set_count(cluster_voters(cluster)),
                     .accel = options->accel,
                     .hosts = options->hosts},
-        .home = cluster->caller};
-    making.options.hosts.reach = restore_options_reach(options);
+        .home = cluster->caller,
+        .goes_online = options->online};
+    making.options.hosts.reach = HOSTS_OFFLINE;
     TRY(make(cluster, point, "restore", &making));
     text_shell_word(shown, sizeof shown, options->directory);
     progress("restored: a clone of %s as it was at %s", cluster->shown,
              restore_point_text(point, which));
     progress("its programs resume from that point when it starts, without their connections; it "
              "has keys of its own, so both may run");
-    offline_report(making.options.hosts.reach, shown);
+    progress("%s", options->online ? offline_describe_ending(shown)
+                                   : offline_describe(HOSTS_OFFLINE, shown));
     progress(hosts == 0 ? "start it with: %s start %s"
                         : "deploy it to its hosts, where it starts: %s deploy %s",
              command_name(), shown);

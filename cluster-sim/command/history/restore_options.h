@@ -12,17 +12,11 @@ struct restore_options {
     const char *directory;       /* the new cluster's */
     const char *passphrase_file; /* NULL: ask */
     bool clone;                  /* the original still runs: generate new ssh keys */
-    bool online;                 /* a clone may reach the network */
+    bool online;                 /* its first start takes a clone online */
     bool directory_only;         /* only rebuild DIR for a cluster that runs on hosts */
     const char *current_host;    /* with that: it has the roster; NULL: the backup's hosts have */
     unsigned accel;              /* enum accel */
     struct hosts hosts;          /* count 0: all nodes on this machine */
 };
-
-/* The enum hosts_reach of a clone that these options make. */
-static inline unsigned restore_options_reach(const struct restore_options *options)
-{
-    return options->online ? HOSTS_ONLINE : HOSTS_OFFLINE;
-}
 
 #endif

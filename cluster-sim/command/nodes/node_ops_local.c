@@ -24,6 +24,7 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/nodes/world_source.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/copied.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/files.h"
@@ -61,6 +62,10 @@ static enum outcome launch(const struct cluster *cluster, unsigned node, bool *f
         *for_all = true;
         return outcome_fail(OUTCOME_FAILED, "the disks of %s are being replaced; try again",
                             cluster->shown);
+    }
+    if (none_runs(cluster) && copied_begin_history(cluster) != OUTCOME_OK) {
+        *for_all = true;
+        return OUTCOME_FAILED;
     }
     char path[NODE_PATH_BYTES];
     if (!qemu_running(node, NULL)) {

@@ -3,6 +3,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/resume/world_code.h"
+#include "cluster-sim/command/rootfs/tls_services.h"
 
 static const struct command_option recover_force_option = {
     "--force", .help = "drop them even if one has data that the world lacks, as during an "
@@ -24,7 +25,9 @@ static enum outcome run_recover(struct cluster *cluster, const struct arguments 
     if (from != NULL) {
         TRY(cluster_parse_node(cluster, from, &options.from));
     }
-    return world_code_check(cluster, recover_cluster(cluster, options));
+    TRY(world_code_check(cluster, recover_cluster(cluster, options)));
+    tls_services_report(cluster);
+    return OUTCOME_OK;
 }
 
 const struct command cmd_recover = {

@@ -3,6 +3,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/history/history.h"
+#include "cluster-sim/command/resume/online.h"
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/state/offline.h"
 
@@ -14,7 +15,8 @@ static const struct command_option timeout_option = {
 static enum outcome run_start(struct cluster *cluster, const struct arguments *arguments)
 {
     const unsigned timeout_s = arguments_number(arguments, &timeout_option, START_WHILE_PROGRESS);
-    const enum outcome outcome = world_code_check(cluster, start_cluster(cluster, timeout_s));
+    const enum outcome outcome =
+        online_if_due(cluster, world_code_check(cluster, start_cluster(cluster, timeout_s)));
     offline_report(cluster->hosts.reach, cluster->shown);
     TRY(outcome);
     history_begin(cluster);

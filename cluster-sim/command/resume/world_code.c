@@ -9,7 +9,10 @@
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/services.h"
+#include "cluster-sim/command/rootfs/tls_services.h"
+#include "cluster-sim/command/state/copied.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/offline.h"
 #include "cluster-sim/command/upgrade/upgrade_world.h"
 #include "include/disk/boot_config.h"
 #include "include/release.h"
@@ -63,6 +66,10 @@ enum outcome world_code_check(const struct cluster *cluster, enum outcome starte
     if (cluster->world_program == BOOT_WORLD_LINUX &&
         (started == OUTCOME_OK || (started == OUTCOME_DEGRADED && world_answers(cluster)))) {
         TRY(update(cluster, is_restored ? SYSTEM_PREVIOUS : SYSTEM_OLDER, is_restored));
+        if ((is_restored || copied_has_begun()) && !offline_ends_at_start(cluster) &&
+            !services_is_paused_copy()) {
+            tls_services_report(cluster);
+        }
         (void)unlink(RESTORED_FILE);
     }
     return started;
@@ -78,5 +85,7 @@ enum outcome world_code_check_rewound(const struct cluster *cluster, uint64_t nu
                  "needs an upgrade");
         return OUTCOME_OK;
     }
-    return update(cluster, history_is_upgrade_undo(number) ? SYSTEM_OLDER : SYSTEM_PREVIOUS, true);
+    TRY(update(cluster, history_is_upgrade_undo(number) ? SYSTEM_OLDER : SYSTEM_PREVIOUS, true));
+    tls_services_report(cluster);
+    return OUTCOME_OK;
 }

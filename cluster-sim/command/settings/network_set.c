@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
@@ -14,6 +15,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/rolling.h"
+#include "cluster-sim/command/rootfs/tls_services.h"
 #include "cluster-sim/command/settings/change.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/hand_edit.h"
@@ -155,6 +157,38 @@ static enum outcome plan_network(const struct cluster *cluster, const struct hos
     target->network.history = before.history;
     memcpy(target->world_address, wanted.hosts.world_address, sizeof target->world_address);
     return OUTCOME_OK;
+}
+
+/* --- Going online --- */
+
+static bool world_runs(const struct cluster *cluster)
+{
+    status_collect(cluster, &change.status);
+    return strcmp(change.status.world_state, "running") == 0;
+}
+
+/* No service may send the original's random numbers to the outside. */
+static enum outcome restart_services(struct cluster *cluster)
+{
+    if (!world_runs(cluster)) {
+        const enum outcome started = start_cluster(cluster, START_WHILE_PROGRESS);
+        TRY(started == OUTCOME_DEGRADED ? OUTCOME_OK : started);
+    }
+    return tls_services_restart(cluster);
+}
+
+static enum outcome connect_at_start(const struct cluster *cluster)
+{
+    const int error = file_write(GOES_ONLINE_FILE, "", 0);
+    TRY(error == 0 ? OUTCOME_OK : files_fail_write(cluster, GOES_ONLINE_FILE, error));
+    puts(offline_describe_ending(cluster->shown));
+    return OUTCOME_OK;
+}
+
+static enum outcome finish_online(const struct cluster *cluster)
+{
+    (void)unlink(GOES_ONLINE_FILE);
+    return tls_services_start_stopped(cluster);
 }
 
 /* Its gateway keeps a local clone offline, so no node restarts. */
@@ -301,13 +335,19 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
     };
     const bool goes_online = arguments_has(arguments, &online_option);
     const bool has_agents = placement_of(cluster)->has_agents;
+    const bool restarts = goes_online && cluster->hosts.reach == HOSTS_OFFLINE;
     TRY(check_options(cluster, arguments, &options));
     if (goes_online && !has_agents && !sets_timers(arguments)) {
         TRY(operation_claim(cluster, VERB));
+        if (restarts && !world_runs(cluster)) {
+            return connect_at_start(cluster);
+        }
+        TRY(restarts ? tls_services_restart(cluster) : OUTCOME_OK);
         TRY(connect_local(cluster));
         report(cluster, arguments);
-        return OUTCOME_OK;
+        return finish_online(cluster);
     }
+    TRY(restarts ? restart_services(cluster) : OUTCOME_OK);
     describe_options(arguments);
     TRY(rolling_begin(cluster, &change.status, VERB, NULL));
     TRY(change.options[0] == '\0' ? refuse_unfinished_timers(cluster) : OUTCOME_OK);
@@ -333,15 +373,17 @@ static enum outcome run_network_set(struct cluster *cluster, const struct argume
         TRY(apply(cluster));
     }
     report(cluster, arguments);
-    return operation_done(cluster, VERB);
+    TRY(operation_done(cluster, VERB));
+    return goes_online ? finish_online(cluster) : OUTCOME_OK;
 }
 
 const struct command cmd_network_set = {
     .name = "network set",
     .form = "DIR [OPTIONS]",
     .summary = "change the world's network or the timers, or take a clone online",
-    .details = "A local cluster has only the timers and --online, which restarts and starts "
-               "nothing there. Otherwise nodes restart one at a time, and connections stay open. "
+    .details = "--online first restarts the services that use TLS. A local cluster has only the "
+               "timers and --online, which restarts and starts no node there. "
+               "Otherwise nodes restart one at a time, and connections stay open. "
                "For a new address all nodes stop: programs continue, but their connections end. A "
                "stopped cluster is started. If it is interrupted, run it again; without options "
                "it only finishes a change.",

@@ -16,6 +16,8 @@
 #define COMPOSE_LISTEN_FILE "compose.listen"
 #define COMPOSE_FORWARDS_FILE "compose.forwards"
 #define RESTORED_FILE "restored"             /* exists: from `restore` until the first start */
+#define GOES_ONLINE_FILE "goes-online"       /* exists: the next start takes a clone online */
+#define INSTANCE_FILE "instance"             /* copied.h */
 #define UPGRADE_POINTS_FILE "upgrade-points" /* the numbers of the undo points of `upgrade` */
 #define REVOKED_GRANTS_FILE "revoked-grants"
 #define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */

@@ -55,7 +55,8 @@ static int move_matches(const char *pattern, const char *to)
 static int replace_local(void)
 {
     static const char barred[] = MIGRATION_LOCAL "/" BARRED_FILE;
-    static const char old[] = "{node[1-5],ssh,kernel.{before,next,spare}," ROSTER_FILE "}";
+    static const char old[] =
+        "{node[1-5],ssh,kernel.{before,next,spare}," INSTANCE_FILE "," ROSTER_FILE "}";
     int error = 0;
     if (access(barred, F_OK) != 0) {
         error = mkdir(MIGRATION_LOCAL, 0700) == 0 || errno == EEXIST ? 0 : errno;

@@ -20,6 +20,7 @@
 #include "objects/programs/systemctl/systemd/generator.h"
 #include "objects/programs/systemctl/systemd/systemd.h"
 #include "objects/programs/systemctl/systemd/watch.h"
+#include "objects/programs/systemctl/tls_services.h"
 #include "objects/world/services/places.h"
 
 static int ask_world(enum services_request request)
@@ -212,6 +213,8 @@ void init_dispatch(int count, char **words)
         exit(generator_write_units(first, words[3]));
     if (strcmp(called, "systemctl") == 0 && text_is_one_of(first, "reboot poweroff halt"))
         exit(shut_down(first, words + 2));
+    if (strcmp(first, SERVICES_LIST_TLS) == 0)
+        exit(tls_services_print());
     if (strcmp(first, "log") == 0 && count > 2)
         words[count - 1] = unit_of_service(words[count - 1]);
     if (strcmp(first, "log") == 0 && count > 2 && systemd_runs())

@@ -86,6 +86,13 @@ class Systemd(lab.TestCase):
         self.debian.command("down")
         follower.expect("nginx stops")
 
+    def test_rewind_names_the_services_that_use_tls(self):
+        first = self.nginx()
+        self.debian.command("history", "keep", "tls")
+        self.assertExit(self.debian.try_command("rewind", "tls", "--yes"), OK,
+                        "systemctl restart nginx.service\n")
+        self.assertEqual(self.nginx(), first)
+
     def test_it_restarts_a_service_after_an_outage(self):
         first = self.nginx()
         self.sh("systemd-run -u plc -p Type=exec -p Restart=on-failure -E EIDOLON_MAX_OUTAGE=5s "
