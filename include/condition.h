@@ -53,13 +53,15 @@ enum condition_kind {
     CONDITION_DISK_SLOW,
     CONDITION_SIZES_PENDING,
     CONDITION_DIVERGED,
+    CONDITION_TASK_FAILING,
+    CONDITION_TASK_OVERDUE,
     CONDITION_KINDS,
 };
 
 struct condition_type {
     const char *name;   /* in the management protocol, JSON and metrics: it never changes */
     const char *event;  /* the kind of its events */
-    bool degrades;      /* it endangers data or the next failover */
+    bool degrades;      /* it endangers data, a plant or the next failover */
     const char *advice; /* a line for each step, but only one line if a node raises it. The command
                          * fills in `: eidolon `, `; eidolon `, ` DIR` and ` NUMBER` */
 };
@@ -173,6 +175,12 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
                             "save the side that runs, if one does: eidolon backup DIR FILE\n"
                             "choose the side to keep, which erases the other: eidolon recover DIR "
                             "--from NODE"},
+    [CONDITION_TASK_FAILING] = {"task-failing", EVENT_PYTHON, true,
+                                "see the exception: eidolon session show DIR SESSION\n"
+                                "then run the corrected program, or call the task's stop()"},
+    [CONDITION_TASK_OVERDUE] = {"task-overdue", EVENT_PYTHON, true,
+                                "see what its session does: eidolon session show DIR SESSION\n"
+                                "a scan that hangs ends when you run the program again"},
 };
 
 #endif

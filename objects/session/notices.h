@@ -4,7 +4,7 @@
  * Each starts with its session's name. The module `control` publishes these, and `eidolon status`
  * reads them (cluster-sim/command/status/status_control.c):
  *
- *   SESSION task runs|former|safe|stopped NAME
+ *   SESSION task runs|former|safe|stopped SCANS MISSED FAILED NAME    older modules omit the counts
  *   SESSION forced N        forced values
  *   SESSION alarms N        unacknowledged alarms
  *   SESSION dropped TEXT    the last command that made scans raise, and its location

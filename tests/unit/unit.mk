@@ -110,7 +110,8 @@ $(call unit_test,status_conditions status_storage, \
 	$(call in_command,base/json base/timestamp base/names base/outcome),-ljansson)
 $(call unit_test,status_storage,$(call in_command,nodes/status/answer status/status_storage))
 $(call unit_test,status_conditions, \
-	$(call in_command,status/status_conditions state/host_space state/node_identity))
+	$(call in_command,status/status_conditions status/status_control state/host_space \
+	state/node_identity))
 $(call unit_test,status_advice, \
 	$(call in_command,status/status_advice state/hosts state/placement base/outcome))
 

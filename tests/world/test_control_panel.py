@@ -2,13 +2,19 @@
 the desktop does with it."""
 
 import json
+import re
 import struct
 
 from test_control import COPIES, ControlTest
+from world import wait_until
 
 
 class NoticeTest(ControlTest):
     def notices(self):
+        """Without the counts of tasks."""
+        return {re.sub(r"( \d+){3} ", " ", text): until for text, until in self.texts().items()}
+
+    def texts(self):
         """{text: until when it holds, by the world's clock}"""
         self.world.value("0")  # what was due has had its turn
         page = bytes.fromhex(self.world.command("notices"))  # include/abi/abi.h
@@ -37,6 +43,23 @@ class NoticeTest(ControlTest):
         self.world.command("forward 60000")
         self.world.command("forward 60000")
         self.assertLess(self.notices()["main task safe other"], self.now())
+
+    def test_scans_missed_scans_and_failures_are_counted_and_a_stopped_task_is_idle(self):
+        self.run_source("import control\n@control.task(600000)\n"
+                        "def scan(t): assert t.runs + t.failed != 1")
+        for ms, counts in ((0, "runs 1 0 0"), (600000, "safe 1 0 1"), (2400000, "runs 2 3 1")):
+            self.world.command(f"forward {ms}")
+            wait_until(lambda: list(self.texts()) == [f"main task {counts} scan"], counts)
+        self.run_source("scan.stop()")
+        self.world.command("forward 600000")
+        wait_until(lambda: self.texts() == {"main task stopped 2 3 1 scan": 0}, "it has stopped")
+        wait_until(self.world.is_idle, "nothing is due")
+
+    def test_stop_ends_the_notice_of_a_task_whose_thread_vanished(self):
+        self.run_source(COPIES)
+        self.cycle()
+        self.run_source("scan._thread = -1; scan.stop()")
+        self.assertEqual(self.notices(), {"main task stopped scan": 0})
 
     def test_forced_values_and_alarms_are_counted_until_they_are_over(self):
         self.run_source(COPIES + "high = control.alarm('high')\nhigh(1)\ntank.inputs.force(5, 1)")

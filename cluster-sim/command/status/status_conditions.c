@@ -7,6 +7,7 @@
 
 #include "cluster-sim/command/base/json.h"
 #include "cluster-sim/command/base/timestamp.h"
+#include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_health.h"
 
 enum { ADVICE_BYTES = 2048, EXPANDED_BYTES = 8 * PATH_MAX };
@@ -74,6 +75,7 @@ static void derive(struct cluster_status *status, unsigned number)
     struct node_status *node = &status->nodes[number];
     if (number == status->host) {
         derive_from_world(node);
+        status_control_derive(node);
     }
     if (number == status->leader && node->past.lost_points > 0) {
         struct condition *lost =

@@ -10,7 +10,8 @@ enum { WORD_BYTES = ABI_NOTICE_TEXT_BYTES + 1 };
 
 struct task {
     char session[WORD_BYTES], name[WORD_BYTES], state[WORD_BYTES];
-    bool overdue;
+    bool overdue, failing, has_counts;
+    uint64_t scans, missed, failures;
 };
 
 static const struct {
@@ -37,11 +38,21 @@ static const char *meaning_of(const char *state)
 static bool read_task(const struct world_notice *notice, struct task *task)
 {
     static_assert(ABI_NOTICE_TEXT_BYTES == 120, "as the format has it");
-    char end;
-    task->overdue = notice->overdue;
-    return sscanf(notice->text, "%120s task %120s %120s %c", task->session, task->state, task->name,
-                  &end) == 3 &&
-           meaning_of(task->state) != NULL;
+    char end, counts[3][19];
+    *task = (struct task){.overdue = notice->overdue};
+    task->has_counts =
+        sscanf(notice->text, "%120s task %120s %18[0-9] %18[0-9] %18[0-9]%*[ ]%120s %c",
+               task->session, task->state, counts[0], counts[1], counts[2], task->name, &end) == 6;
+    if (task->has_counts) {
+        task->scans = strtoull(counts[0], NULL, 10);
+        task->missed = strtoull(counts[1], NULL, 10);
+        task->failures = strtoull(counts[2], NULL, 10);
+    } else if (sscanf(notice->text, "%120s task %120s %120s %c", task->session, task->state,
+                      task->name, &end) != 3) {
+        return false;
+    }
+    task->failing = strcmp(task->state, "former") == 0 || strcmp(task->state, "safe") == 0;
+    return meaning_of(task->state) != NULL;
 }
 
 /* What the notice says of a command that was dropped; NULL: it is about something else. `session`:
@@ -77,12 +88,39 @@ static bool has_more(const struct node_status *host)
            strcmp(host->notices[host->notice_count - 1].text, "- more") == 0;
 }
 
+/* The text names as many tasks as fit. */
+static void add_task(struct condition *condition, const char *heading, const struct task *task)
+{
+    const size_t used = strlen(condition->text);
+    (void)snprintf(condition->text + used, sizeof condition->text - used, "%s %s %s",
+                   used == 0 ? heading : ",", task->session, task->name);
+}
+
+void status_control_derive(struct node_status *host)
+{
+    struct condition failing = {0}, overdue = {0};
+    struct task task;
+    for (unsigned i = 0; i < host->notice_count; i++) {
+        if (!read_task(&host->notices[i], &task)) {
+            continue;
+        }
+        if (task.failing) {
+            add_task(&failing, "control tasks have raised an exception:", &task);
+        }
+        if (task.overdue) {
+            add_task(&overdue, "control tasks are overdue:", &task);
+        }
+    }
+    host->conditions[CONDITION_TASK_FAILING] = failing;
+    host->conditions[CONDITION_TASK_OVERDUE] = overdue;
+}
+
 static void print_task(const struct cluster *cluster, const struct task *task)
 {
     int width = 26 - (int)strlen(task->session);
     printf("%s %-*s  %s%s\n", task->session, width > 0 ? width : 0, task->name,
            meaning_of(task->state), task->overdue ? "; its next scan is overdue" : "");
-    if (strcmp(task->state, "former") == 0 || strcmp(task->state, "safe") == 0) {
+    if (task->failing) {
         printf("  which one: %s session show %s %s\n", command_name(), cluster->shown,
                task->session);
     }
@@ -130,6 +168,10 @@ json_t *status_control_json(const struct node_status *host)
             json_put(object, "name", json_text(task.name, true));
             json_put(object, "state", json_text(task.state, true));
             json_put(object, "overdue", json_boolean(task.overdue));
+            json_put(object, "failing", json_boolean(task.failing));
+            json_put(object, "scans", json_unsigned(task.scans, task.has_counts));
+            json_put(object, "missed", json_unsigned(task.missed, task.has_counts));
+            json_put(object, "failures", json_unsigned(task.failures, task.has_counts));
         }
         const char *command = read_dropped(&host->notices[i], session);
         if (command != NULL) {

@@ -13,4 +13,7 @@ void status_print_control(const struct cluster *cluster, const struct node_statu
 /* The same as a new JSON object. */
 json_t *status_control_json(const struct node_status *host);
 
+/* Add the conditions about tasks to `host`. */
+void status_control_derive(struct node_status *host);
+
 #endif

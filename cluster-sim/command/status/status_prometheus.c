@@ -9,6 +9,7 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_fields.h"
 #include "cluster-sim/command/status/status_print.h"
 
@@ -161,6 +162,66 @@ static void print_tables(const struct system_look *look, bool limits)
     }
 }
 
+static bool is_same_task(const json_t *one, const json_t *other)
+{
+    return member_is(one, "session", member_text(other, "session")) &&
+           member_is(one, "name", member_text(other, "name"));
+}
+
+/* Names can look the same, as a node reports only ASCII. Such tasks share a series, because one
+ * that occurs twice invalidates the whole file. */
+static void print_task(const char *name, const char *key, const json_t *tasks, size_t index)
+{
+    const json_t *task = json_array_get(tasks, index);
+    unsigned long long sum = 0;
+    bool flag = false;
+    for (size_t at = 0; at < json_array_size(tasks); at++) {
+        const json_t *other = json_array_get(tasks, at);
+        if (!is_same_task(task, other)) {
+            continue;
+        }
+        if (at < index) {
+            return;
+        }
+        sum += (unsigned long long)member_number(other, key);
+        flag = flag || member_flag(other, key);
+    }
+    if (!json_is_null(json_object_get(task, key))) {
+        begin(name, 0);
+        printf("\",session=\"");
+        print_text(member_text(task, "session"));
+        printf("\",task=\"");
+        print_text(member_text(task, "name"));
+        printf("\"} %llu\n", sum + flag);
+    }
+}
+
+static void print_control(const struct node_status *host)
+{
+    static const struct {
+        const char *key, *name, *help;
+    } rows[] = {
+        {"failing", "eidolon_task_failing", "1 if the task's newest version has just raised."},
+        {"overdue", "eidolon_task_overdue", "1 if the task's scan is a second or two late."},
+        {"scans", "eidolon_task_scans_total", "Scans that returned."},
+        {"missed", "eidolon_task_missed_scans_total", "Due times without a scan."},
+        {"failures", "eidolon_task_failures_total", "Scans that raised an exception."},
+    };
+    json_t *control = status_control_json(host);
+    const json_t *tasks = json_object_get(control, "tasks");
+    for (size_t row = 0; json_array_size(tasks) > 0 && row < sizeof rows / sizeof rows[0]; row++) {
+        metric(rows[row].name, rows[row].help);
+        for (size_t at = 0; at < json_array_size(tasks); at++) {
+            print_task(rows[row].name, rows[row].key, tasks, at);
+        }
+    }
+    metric("eidolon_control_alarms", "Alarms that nobody has acknowledged.");
+    sample("eidolon_control_alarms", 0, (uint64_t)member_number(control, "alarms"));
+    metric("eidolon_control_forced_values", "Entries of process images that are forced.");
+    sample("eidolon_control_forced_values", 0, (uint64_t)member_number(control, "forced"));
+    json_decref(control);
+}
+
 void status_print_prometheus(const struct cluster *cluster, const struct cluster_status *status)
 {
     about = cluster;
@@ -173,6 +234,9 @@ void status_print_prometheus(const struct cluster *cluster, const struct cluster
     print_fields(status_cluster_fields(about, status));
     print_tables(&status->system, false);
     print_tables(&status->system, true);
+    if (status->nodes[status->host].answered) {
+        print_control(&status->nodes[status->host]);
+    }
 }
 
 static void sample_service(const char *name, const char *service, long long value)

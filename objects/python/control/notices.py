@@ -2,7 +2,7 @@
 is counted. The kernel tells them, so it also tells of a task that does not return.
 
 A task renews its notice when its state has changed, else once a second: a page that changes with
-each scan would cost more than it tells.
+each scan would cost more than it tells. Its counts are as old as that.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ def report_counts() -> None:
 class Notice:
     """Of a task; `key`: 1 to TASKS_MAX."""
 
-    def __init__(self, key: int, name: str) -> None:
-        self._key, self._name = key, name
+    def __init__(self, key: int, task: Any) -> None:
+        self._key, self._task = key, task
         self._state: Any = None
         self._until_ms = 0
 
@@ -53,7 +53,9 @@ class Notice:
             return
         try:
             until_ms = 0 if ended else due_ms + 2 * HANGS_MS
-            _tell(self._key, until_ms, "task %s %s" % (state, self._name))
+            task = self._task
+            _tell(self._key, until_ms,
+                  "task %s %d %d %d %s" % (state, task.runs, task.missed, task.failed, task.name))
             self._state, self._until_ms = state, until_ms
             report_counts()
         except MemoryError:

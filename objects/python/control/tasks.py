@@ -92,7 +92,7 @@ class Task:
         self._due_ms = 0
         self._place: Any = None  # where and after which outages the last cycle ran
         self._resumed = 0  # the world's count when that was last looked at
-        self._notice = Notice(1 + place, name)
+        self._notice = Notice(1 + place, self)
 
     def __repr__(self) -> str:
         return "<task %s: %s>" % (self.name, self.state())
@@ -131,6 +131,8 @@ class Task:
 
     def stop(self) -> None:
         """The scan that is due next does not run; `safe` does, once."""
+        if self.state() == "stopped":  # a thread that was ended by force could not say so
+            self._notice.renew("stopped", 0)
         self._run = None
         _end_what_hangs()
 
