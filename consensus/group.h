@@ -120,6 +120,12 @@ struct group_timeout {
 struct group_timeout group_timeout(const struct group *group);
 /* This node must not run the world: as with a missing image, but it may last. If it is elected all the same, the caller hands the leadership on. */
 void group_cannot_lead(struct group *group, bool cannot);
+/* Who last offered this node the leadership, and when. `from` 0: nobody has. */
+struct group_handover {
+    unsigned from;
+    uint64_t at_ns;
+};
+struct group_handover group_last_handover(const struct group *group);
 void group_own_hello(struct group *group, unsigned peer, struct peers_hello *hello);
 /* What follows either hello: the standing of this disk (consensus/standing.h). Borrowed. */
 struct peers_span group_own_statement(const struct group *group);

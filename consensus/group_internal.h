@@ -136,6 +136,7 @@ struct group {
     bool stuck;                       /* group_stuck */
     bool stands_late;
     bool cannot_lead;
+    struct group_handover handover;
     uint64_t apply_retry_ns;
 
     bool was_leader;                /* as of the last step */

@@ -205,11 +205,17 @@ static enum status receive_vote_result(struct group *group, const struct message
     return step_message(group, library);
 }
 
+struct group_handover group_last_handover(const struct group *group)
+{
+    return group->handover;
+}
+
 static enum status receive_timeout_now(struct group *group, const struct message_timeout_now *message, struct raft_message *library)
 {
     if (!group_barrier_room(group) || group_unready(group)) {
         return STATUS_OK;
     }
+    group->handover = (struct group_handover){raft_id_node(library->server_id), group_now_ns(group)};
     library->type = RAFT_TIMEOUT_NOW;
     library->timeout_now = (struct raft_timeout_now){
         .term = message->front.term, .last_log_index = message->last_index, .last_log_term = message->last_term};

@@ -15,6 +15,7 @@ enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in 
 /* The prefix of the world's notice (struct abi_notice) that lists services in a crash loop. */
 #define CONDITION_CRASH_LOOP_NOTICE "- crash-loop "
 #define CONDITION_WORLD_FULL_NOTICE "- full"
+#define CONDITION_FAILED_NOTICE "- failed "
 
 enum condition_kind {
     CONDITION_WORLD_HANGS,
@@ -35,6 +36,7 @@ enum condition_kind {
     CONDITION_HOST_LOW,
     CONDITION_HOST_FULL,
     CONDITION_MELTDOWN,
+    CONDITION_WRONG_RESULTS,
     CONDITION_DISK_FAILING,
     CONDITION_CRASH_LOOP,
     CONDITION_WORLD_CLOCK,
@@ -120,6 +122,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
          "free some space there; a node that cannot write pauses, and returns by itself"},
     [CONDITION_MELTDOWN] = {"meltdown", EVENT_NODE, false,
                             "run only programs that you trust, or replace that machine"},
+    [CONDITION_WRONG_RESULTS] = {"wrong-results", EVENT_NODE, true,
+                                 "it runs the world only while no sound voter can; start it again "
+                                 "with KVM, or with Eidolon's QEMU"},
     [CONDITION_DISK_FAILING] = {"disk-failing", EVENT_DISK, false,
                                 "replace it soon, after a backup: eidolon backup DIR FILE"},
     [CONDITION_CRASH_LOOP] = {"crash-loop", EVENT_SERVICE, false,

@@ -44,6 +44,7 @@
 #include "replicate/node/node.h"
 #include "replicate/node/health/node_conditions.h"
 #include "replicate/node/node_features.h"
+#include "replicate/node/node_soundness.h"
 
 /* From boot.S: long mode, interrupts off, on the kernel's stack. `start_info` is the physical address of what the loader tells. */
 static void check_disk_health(struct node *node, unsigned number)
@@ -116,10 +117,15 @@ static void start_processor(uint64_t start_info)
 
 /* QEMU's emulation reports itself in CPUID, and our patch of it (cluster-sim/qemu/README.md) adds
  * a mark. Nobody else can warn of a node that libvirt or a boot medium started. */
-static void check_emulator(void)
+static bool is_emulator_unsound(void)
 {
     const struct cpuid_result mark = cpuid(0x40000001, 0);
-    if (processor_is_emulated() && memcmp(&mark.ebx, "Eido", 4) != 0) {
+    return processor_is_emulated() && memcmp(&mark.ebx, "Eido", 4) != 0;
+}
+
+static void check_emulator(void)
+{
+    if (is_emulator_unsound()) {
         log_format(LOG_WARNING, "boot: this QEMU's emulation loses the flags when a SETcc "
                                 "instruction faults, so programs can compute wrong results; use "
                                 "KVM or Eidolon's QEMU");
@@ -327,6 +333,9 @@ _Noreturn void kernel_main(uint64_t start_info)
     struct node *node = create_node(&given);
     node_start(node);
     check_disk_health(node, given.config->node_number);
+    if (is_emulator_unsound()) {
+        node_soundness_deny(node);
+    }
     if (cpu_faults_has_meltdown()) {
         node_condition_raise(node, CONDITION_MELTDOWN,
                              "the processor of node %u is vulnerable to Meltdown: any program in "

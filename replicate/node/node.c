@@ -203,7 +203,9 @@ static void describe(void *context, struct abi_status *out)
 
 static int64_t move(void *context, uint64_t target)
 {
-    return node_move_request(context, target);
+    const bool is_worse =
+        target <= MACHINE_PEERS_MAX && node_soundness_is_worse(context, (unsigned)target);
+    return is_worse ? -ABI_EAGAIN : node_move_request(context, target);
 }
 
 /* -- creation -- */
@@ -480,7 +482,8 @@ void node_tick(struct node *node)
     if (node_takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
         !node->agreement.is_in_doubt && !node->agreement.gives_way &&
         world_is_settled(node->world) && node_features_allow_resume(node) &&
-        node_arp_is_claimed(node) && node_locks_allow_resume(node)) {
+        node_soundness_allows_resume(node) && node_arp_is_claimed(node) &&
+        node_locks_allow_resume(node)) {
         resume_world(node);
     }
     if (node_takes_part(node)) {

@@ -264,6 +264,7 @@ static void lead(void *context, uint64_t term)
     struct node *node = context;
     discard_parts(node);
     node->leading = true;
+    node->soundness.elected_ns = node_now_ns(node);
     node_agreement_lead(node);
     node_log(node, LOG_INFO, "this node leads in term %llu", (unsigned long long)term);
 }

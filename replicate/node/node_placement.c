@@ -82,7 +82,8 @@ static bool is_far(const struct node *node, uint64_t majority_ns)
 {
     bool far = false;
     FOR_EACH_NODE (peer, node_wanted_voters(node)) {
-        far |= !is_avoided(node, peer) && is_much_nearer(peer_majority_ns(node, peer), majority_ns);
+        far |= !is_avoided(node, peer) && !node_soundness_is_worse(node, peer) &&
+               is_much_nearer(peer_majority_ns(node, peer), majority_ns);
     }
     return far;
 }
@@ -99,17 +100,24 @@ static uint64_t rank_of(const struct node *node, unsigned peer)
         return 0;
     }
     const bool merits[] = {
-        node_disk_reported(node, peer), !peer_lacks_gateway(node, peer),
-        !node_links_flaps(node, peer),  !is_avoided(node, peer),
-        !is_resting(node, peer),        !is_far(node, peer_majority_ns(node, peer)),
+        node_soundness_is_heir(node, peer),
+        !node_soundness_is_denied(node, peer),
+        node_disk_reported(node, peer),
+        !peer_lacks_gateway(node, peer),
+        !node_links_flaps(node, peer),
+        !is_avoided(node, peer),
+        !is_resting(node, peer),
+        !is_far(node, peer_majority_ns(node, peer)),
         is_preferred(node, peer),
     };
-    static_assert(1 + sizeof merits + GROUP_NUMBER_BITS <= 64, "a rank fits");
+    enum { INDEX_BITS = 64 - 1 - sizeof merits };
+    static_assert(INDEX_BITS >= 48, "only logs of a length that none reaches rank alike");
+    const uint64_t index_max = (1ull << INDEX_BITS) - 1;
     uint64_t rank = 1;
     for (size_t at = 0; at < sizeof merits / sizeof merits[0]; at++) {
         rank = rank << 1 | merits[at];
     }
-    return rank << GROUP_NUMBER_BITS | member.match_index;
+    return rank << INDEX_BITS | (member.match_index < index_max ? member.match_index : index_max);
 }
 
 unsigned node_best_target(const struct node *node)
@@ -169,6 +177,9 @@ static const char *advantage_of(const struct node *node, unsigned target)
 {
     const struct node_placement *placement = &node->placement;
     const unsigned doublings = placement->relapses.doublings;
+    if (node_soundness_is_worse(node, target) && node->disk_health != DISK_HEALTH_SILENT) {
+        return NULL;
+    }
     if (node->disk_health != DISK_HEALTH_OK) {
         const bool is_worse = node->disk_health == DISK_HEALTH_SLOW && loses_gateway(node, target);
         return is_worse ? NULL : "has a healthy disk";
@@ -186,7 +197,7 @@ static bool is_favoured(const struct node *node, unsigned target)
 {
     const struct node_placement *placement = &node->placement;
     const unsigned self = node->boot->node_number;
-    if (placement->is_pinned || node_now_ns(node) < placement->attempt_ns) {
+    if (placement->is_pinned || node_soundness_is_worse(node, target)) {
         return false;
     }
     if (is_avoided(node, self)) {
@@ -194,6 +205,13 @@ static bool is_favoured(const struct node *node, unsigned target)
     }
     return !is_preferred(node, self) && is_preferred(node, target) &&
            placement->fit_ns[target] >= PREFER_MS * MS_NS << placement->short_terms.doublings;
+}
+
+/* An attempt that fails has paused the world for nothing, so the next one waits. */
+static void delay_attempts(struct node_placement *placement, uint64_t now_ns)
+{
+    placement->attempt_ns = now_ns + (NODE_MOVE_DEADLINE_MS * MS_NS << placement->attempts);
+    placement->attempts += placement->attempts < RELAPSES_MAX;
 }
 
 static bool hand_over(struct node *node, unsigned target, enum log_level level, const char *why)
@@ -211,11 +229,14 @@ static bool hand_over(struct node *node, unsigned target, enum log_level level, 
  * nothing to drain, so it only passes the leadership on. */
 static void leave_to_another(struct node *node)
 {
-    const unsigned target = node->disk_health == DISK_HEALTH_SILENT ? node_give_way(node) : 0;
+    const bool is_silent = node->disk_health == DISK_HEALTH_SILENT;
+    const bool has_heir = node->leading && !node_soundness_allows_resume(node) &&
+                          node_soundness_is_heir(node, node_best_target(node));
+    const unsigned target = is_silent || has_heir ? node_give_way(node) : 0;
     if (target != 0) {
-        node_event(node, LOG_WARNING, EVENT_MOVE,
-                   "node %u leaves the world to node %u, which has a healthy disk",
-                   (unsigned)node->boot->node_number, target);
+        node_event(node, LOG_WARNING, EVENT_MOVE, "node %u leaves the world to node %u, which %s",
+                   (unsigned)node->boot->node_number, target,
+                   is_silent ? "has a healthy disk" : "is sound");
         node->placement.retry_ns = node_now_ns(node) + RETRY_MS * MS_NS;
     }
 }
@@ -244,10 +265,12 @@ void node_placement_review(struct node *node)
             node->disk_health == DISK_HEALTH_OK) {
             back_off(&placement->relapses, now_ns);
         }
-    } else if (is_favoured(node, target) && hand_over(node, target, LOG_INFO, "is preferred")) {
-        /* An attempt that fails has paused the world for nothing. */
-        placement->attempt_ns = now_ns + (NODE_MOVE_DEADLINE_MS * MS_NS << placement->attempts);
-        placement->attempts += placement->attempts < RELAPSES_MAX;
+    } else if (now_ns >= placement->attempt_ns) {
+        const bool is_heir = node_soundness_is_heir(node, target);
+        if ((is_heir || is_favoured(node, target)) &&
+            hand_over(node, target, LOG_INFO, is_heir ? "is sound" : "is preferred")) {
+            delay_attempts(placement, now_ns);
+        }
     }
 }
 
@@ -273,7 +296,7 @@ static void look_as_leader(struct node *node, uint64_t quiet_ns)
     const uint64_t own_ns = node_links_majority_ns(node);
     const bool has_nearer = target != 0 && is_much_nearer(peer_majority_ns(node, target), own_ns) &&
                             !loses_gateway(node, target) && !node_links_flaps(node, target) &&
-                            !is_avoided(node, target);
+                            !is_avoided(node, target) && !node_soundness_is_worse(node, target);
     placement->far_ns = has_nearer ? placement->far_ns + quiet_ns : 0;
     placement->is_chosen &= own_ns == 0 || own_ns > FAR_MARGIN_MS * MS_NS;
     report_distance(node, target);
@@ -349,8 +372,12 @@ void node_placement_tick(struct node *node)
     if (now_ns - node->placement.looked_ns >= LOOK_MS * MS_NS) {
         look(node, now_ns);
     }
+    if (node->soundness.is_unsound && node->leading && !world_hosting(node->world)) {
+        node_placement_review(node);
+    }
     const bool lacks_gateway =
         node->arp.gateway_state == GATEWAY_LOST && node->arp.peer_hears_gateway;
     group_stand_late(node->group, node->placement.stands_late || lacks_gateway ||
-                                      node->disk_health != DISK_HEALTH_OK);
+                                      node->disk_health != DISK_HEALTH_OK ||
+                                      node_soundness_stands_late(node));
 }

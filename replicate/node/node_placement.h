@@ -2,7 +2,9 @@
  *
  *   the leader                       hands the world over
  *   is to lose its vote              at once
- *   has a slow or silent disk        at once
+ *   has a silent disk                at once
+ *   is unsound (node_soundness.h)    at once; and for no later row to an unsound node
+ *   has a slow disk                  at once
  *   cannot reach the IP gateway      once that has answered 3 of the target's ARP probes in a row
  *   is far from a majority           once the target has been much nearer for 30 s
  *   is avoided by the roster         at once; but for 30 s not to the node that led before
@@ -40,14 +42,14 @@ struct node_placement {
     unsigned leader, former_leader; /* 0: none is known */
     uint64_t leader_since_ns;
     uint64_t fit_ns[MACHINE_PEERS_MAX + 1]; /* for how long each peer could have led as well */
-    unsigned attempts;                      /* to follow the roster's preference, in this term */
+    unsigned attempts;                      /* for soundness or preference, in this term */
     uint64_t attempt_ns;                    /* the next one is not before this */
     uint64_t retry_ns;                      /* no handover begins before this */
 };
 
 /* The best voter to hand the world to. It must have a healthy disk and a nearly current copy of the
- * world. Preferred, in order: it reaches the gateway, its link does not flap, it is not avoided,
- * it is near a majority, it is preferred, its log is longest. 0: there is none. */
+ * world. Preferred, in order: it is sound, it reaches the gateway, its link does not flap, it is
+ * not avoided, it is near a majority, it is preferred, its log is longest. 0: there is none. */
 unsigned node_best_target(const struct node *node);
 
 /* Pass the leadership to that voter without draining the world, also before this node has resumed

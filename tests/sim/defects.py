@@ -246,7 +246,7 @@ DEFECTS = [
     own("hold_up_counts_as_silence", "consensus/group_step.c", "    if (node_set_count(roster_members(&group->membership.roster)) == 1) {\n        return UINT64_MAX;", "    if (true) {\n        return UINT64_MAX;",
         "half-dead"),
     own("world_stays_with_a_dead_disk", "replicate/node/node_placement.c",
-        '"has a healthy disk"', "NULL", "half-dead"),
+        ': "has a healthy disk";', ": NULL;", "half-dead"),
     own("elections_without_backoff", "consensus/group_election.c", "timeout_ms *= 2;",
         "timeout_ms += 0;", "slow"),
     own("address_taken_without_a_probe", "replicate/node/node.c",

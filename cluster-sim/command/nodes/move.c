@@ -92,6 +92,24 @@ static enum outcome report_end(const struct cluster *cluster, unsigned from, uns
                         status.host == from ? "stays" : "is now", status.host, node, reason);
 }
 
+static bool is_unsound(unsigned node)
+{
+    return status.nodes[node].conditions[CONDITION_WRONG_RESULTS].text[0] != 0;
+}
+
+/* A voter other than `except` that can run the world, and computes right results. 0: none. */
+static unsigned find_sound(const struct cluster *cluster, unsigned except)
+{
+    FOR_EACH_NODE (node, status_voters(cluster, &status) & ~cluster->leaving) {
+        const struct node_status *about = &status.nodes[node];
+        if (node != except && about->answered && about->state == NODE_UP &&
+            about->missing_features[0] == 0 && !is_unsound(node)) {
+            return node;
+        }
+    }
+    return 0;
+}
+
 static enum outcome move(const struct cluster *cluster, unsigned node, bool accepts_any)
 {
     TRY(status_await_world(cluster, &status, "move", 0));
@@ -111,6 +129,15 @@ static enum outcome move(const struct cluster *cluster, unsigned node, bool acce
         printf("the world is on node %u already\n", node);
         return OUTCOME_OK;
     }
+    const unsigned sound =
+        is_unsound(node) ? find_sound(cluster, accepts_any ? status.host : 0) : 0;
+    if (sound != 0 && !accepts_any) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "the world cannot move to node %u: its emulator computes wrong "
+                            "results; what to do: %s status %s",
+                            node, command_name(), cluster->shown);
+    }
+    node = sound != 0 ? sound : node;
     if (!status.nodes[node].answered || status.nodes[node].state != NODE_UP) {
         return outcome_fail(OUTCOME_DEGRADED, "the world cannot move to node %u: it is %s: %s",
                             node, node_state_name(status.nodes[node].state),

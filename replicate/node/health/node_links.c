@@ -65,7 +65,7 @@ static void send_message(struct node *node, unsigned peer, uint8_t type,
 
 static uint32_t own_flags(const struct node *node)
 {
-    return (node->arp.is_claimed ? (uint32_t)LINK_REPORT_CLAIMED : 0) |
+    return node_soundness_flags(node) | (node->arp.is_claimed ? (uint32_t)LINK_REPORT_CLAIMED : 0) |
            (node->arp.gateway_state == GATEWAY_LOST ? (uint32_t)LINK_REPORT_GATEWAY_LOST : 0);
 }
 
@@ -89,6 +89,7 @@ void node_links_peer_up(struct node *node, unsigned peer)
     }
     /* A link that has ended was out, however briefly. */
     link->is_silent = hello->boot_number == link->boot_number && hello->raft_id == link->raft_id;
+    link->booted_ns = link->is_silent ? link->booted_ns : node_now_ns(node);
     link->boot_number = hello->boot_number;
     link->raft_id = hello->raft_id;
     link->report_ns = 0;

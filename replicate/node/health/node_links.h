@@ -28,6 +28,8 @@ enum {
 enum {
     LINK_REPORT_CLAIMED = 1, /* the world's address: replicate/node/health/node_arp.h */
     LINK_REPORT_GATEWAY_LOST = 2,
+    LINK_REPORT_SOUND = 4, /* these two: replicate/node/node_soundness.h */
+    LINK_REPORT_UNSOUND = 8,
 };
 
 /* NODE_MESSAGE_LINK_REPORT, and NODE_MESSAGE_LINK_ECHO. */
@@ -45,6 +47,7 @@ struct node_link {
     uint64_t round_trips_ns[LINK_SAMPLES]; /* a ring */
     uint64_t sample_count;
     uint64_t boot_number, raft_id; /* a restart of the peer is no outage */
+    uint64_t booted_ns;            /* when we first saw that boot */
     bool is_silent;
     uint32_t outages;
     uint64_t outage_ns; /* when the last one ended */

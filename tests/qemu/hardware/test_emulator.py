@@ -1,4 +1,4 @@
-"""Emulated nodes run on our QEMU and compute correct results. Any other QEMU gets a warning."""
+"""Emulated nodes run on our QEMU and compute correct results. A node on another leads last."""
 
 import os
 import shutil
@@ -6,8 +6,8 @@ import subprocess
 
 import compat
 import lab
-from lab import EIDOLON, FAILED, OK, QEMU, ROOT, Cluster
-from sets import release
+from lab import DEGRADED, EIDOLON, FAILED, OK, QEMU, ROOT, Cluster
+from sets import on_qemu, release, slow
 
 BUILD = os.path.join(ROOT, "build")
 OTHER_QEMU = "qemu-system-x86_64"  # the distribution's
@@ -56,7 +56,8 @@ class Emulator(lab.TestCase):
         self.assertRegex(printed, f"warning: {OTHER_QEMU} is not .*{DEFECT}.*unset EIDOLON_QEMU")
         self.assertRegex(cluster.log(1), f"warn.* boot: .*{DEFECT}")
         lets_programs_out = "read and write the node's memory" in cluster.log(1)
-        self.assertEqual("isolation: none" in cluster.command("status"), lets_programs_out)
+        self.assertEqual("isolation: none" in cluster.try_command("status").stdout,
+                         lets_programs_out)
         strays = os.path.join(BUILD, "tests", "linux-alone", "strays")
         cluster.command("put", strays, "--to", "/tmp/")
         self.assertEqual("far_return" in cluster.command("shell", "--", "/tmp/strays"),
@@ -91,6 +92,43 @@ class Emulator(lab.TestCase):
         cluster.command("upgrade")
         self.assertEqual(executable_of(cluster), os.path.realpath(QEMU))
         self.assertEqual(run_check(cluster, "setcc_snapshot").stdout, ALL_RIGHT["setcc_snapshot"])
+
+
+@slow
+@on_qemu
+class Unsound(lab.TestCase):
+    def restart(self, cluster, node, qemu):
+        cluster.command("node", "stop", node)
+        result = lab.eidolon("node", "start", cluster.directory, node,
+                             environment={**cluster.environment, "EIDOLON_QEMU": qemu})
+        self.assertExit(result, OK)
+        lab.wait_until(lambda: cluster.node(node)["state"] == "up", f"node {node} is up",
+                       lab.START_S)
+
+    def test_node_on_other_qemu_degrades_and_leads_only_without_a_sound_one(self):
+        cluster = self.cluster(accel="tcg", environment={"EIDOLON_QEMU": QEMU}, heartbeat=100,
+                               election_timeout=1500)
+        for node in 2, 3:
+            cluster.wait_host()
+            self.restart(cluster, node, OTHER_QEMU)
+        lab.wait_until(lambda: cluster.host() == 1, "the sound node runs the world", lab.START_S)
+        result = cluster.try_command("status")
+        self.assertExit(result, DEGRADED)
+        self.assertRegex(result.stdout, "(?s)node 2 is emulated .* wrong results.*with KVM")
+        self.assertExit(cluster.try_command("move", 2), DEGRADED, "computes wrong results")
+        refused = cluster.try_command("exec", "import eidolon; eidolon.move(2)")
+        self.assertExit(refused, FAILED)
+        self.assertEqual(cluster.host(), 1)
+
+        cluster.command("node", "stop", 1)
+        cluster.wait_host(other_than=1)
+        self.assertEqual(cluster.execute("print(6 * 7)"), "42\n")
+        cluster.start_node(1)
+        lab.wait_until(lambda: cluster.host() == 1, "the world returns", lab.START_S)
+
+        for node in 2, 3:
+            self.restart(cluster, node, QEMU)
+        cluster.wait_ok()
 
 
 class WithoutOurQemu(lab.TestCase):

@@ -85,7 +85,7 @@ class Qemu(Checks, host_site.Site):
         self.create("plant", [self.host])
         (self.bundle,) = (self.place / "plant").glob("*.node")
 
-    def run_agent(self, prefix="", wire="--bridge br0", command=lab.EIDOLON, qemu=""):
+    def run_agent(self, prefix="", wire="--bridge br0", command=lab.EIDOLON, qemu="", state="ok"):
         """`prefix` is the start of a shell's line."""
         self.log = self.place / "log"
         with open(self.log, "w") as log:
@@ -94,7 +94,7 @@ class Qemu(Checks, host_site.Site):
                 [self.files(self.host) / "shell", line], stdin=subprocess.DEVNULL, stdout=log,
                 stderr=log, env={**self.environment, "EIDOLON_QEMU": str(qemu)}))
         self.addCleanup(self.host.die)
-        self.wait_state("plant")
+        self.wait_state("plant", state)
 
     def end_agent(self):
         self.host.die()
@@ -158,7 +158,7 @@ class Qemu(Checks, host_site.Site):
         self.assertNotIn("warning: ", self.log.read_text())
 
     def test_qemu_of_the_distribution_is_confined_too(self):
-        self.run_agent(qemu="qemu-system-x86_64")
+        self.run_agent(qemu="qemu-system-x86_64", state="degraded")  # by `wrong-results`
         self.user()
         self.assertEqual(self.gaps(), [])
 
