@@ -23,7 +23,13 @@ struct session;
 void notice_put(const struct session *session, unsigned key, uint64_t until_ns, const char *text,
                 size_t bytes);
 
-enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL, NOTICE_SERVERS };
+enum world_notice {
+    NOTICE_OBJECTS = 1,
+    NOTICE_CRASH_LOOPS,
+    NOTICE_FULL,
+    NOTICE_SERVERS,
+    NOTICE_FAILED,
+};
 
 /* Set a notice of the world itself, evicting a session's if necessary:
  *
@@ -31,6 +37,7 @@ enum world_notice { NOTICE_OBJECTS = 1, NOTICE_CRASH_LOOPS, NOTICE_FULL, NOTICE_
  *                                  `upgrade 1` follows during `object upgrade`
  *   - servers lost_ms N point N    the same for a server that has not saved its objects
  *   - crash-loop NAME...           services that keep restarting
+ *   - failed N                     so many units have failed
  *   - full                        little space is left for files
  *
  * An empty text removes it. */

@@ -70,6 +70,21 @@ class Init(Booted):
         self.sh("systemctl reset-failed")
         self.assertIn("up builtin\nF 0\n", self.world.look())
 
+    def test_failed_services_are_counted_in_a_notice(self):
+        def noticed():
+            self.world.rest()
+            return re.findall(rb"- failed (\d+)", bytes.fromhex(self.world.command("notices")))
+
+        self.begin(*unit("bad", "Type=oneshot", "ExecStart=false", enabled=True),
+                   *unit("worse", "Type=oneshot", "ExecStart=false"))
+        self.assertEqual(noticed(), [b"1"])
+        self.sh("! systemctl start worse")
+        self.assertEqual(noticed(), [b"2"])
+        self.sh("systemctl reset-failed bad; systemctl disable bad")
+        self.assertEqual(noticed(), [b"1"])
+        self.reboot("2 up builtin")
+        self.assertEqual(noticed(), [])
+
     def test_a_login_at_a_terminal_is_in_utmp_while_it_lasts(self):
         def records(path):
             data = bytes.fromhex(self.sh(f"od -An -v -tx1 {path}"))

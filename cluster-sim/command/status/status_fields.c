@@ -1,6 +1,7 @@
 #include "cluster-sim/command/status/status_fields.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -247,7 +248,18 @@ static struct status_value failed_services(const struct system_look *look)
     for (unsigned at = 0; json_is_array(names) && at < look->failed_named; at++) {
         json_append(names, json_text(look->failed[at], true));
     }
-    return (struct status_value){.json = names, .sample = look->failed_count};
+    return nested(names);
+}
+
+/* Without an answer of the world, its notice has the number unless that is 0. */
+static struct status_value failed_count(const struct system_look *look,
+                                        const struct node_status *host)
+{
+    unsigned count = 0;
+    for (unsigned at = 0; at < host->notice_count; at++) {
+        (void)sscanf(host->notices[at].text, CONDITION_FAILED_NOTICE "%9u", &count);
+    }
+    return look->failures == FAILURES_REPORTED ? number(look->failed_count, true) : nonzero(count);
 }
 
 struct status_fields status_world_fields(const struct cluster *cluster,
@@ -298,7 +310,8 @@ struct status_fields status_world_fields(const struct cluster *cluster,
         {"boots", nonzero(look->boots)},
         {"boot_state", text(look->boot_state, look->boots != 0)},
         {"service_manager", text(look->manager, look->boots != 0)},
-        {"failed_services", failed_services(look), "eidolon_world_failed_services",
+        {"failed_services", failed_services(look)},
+        {NULL, failed_count(look, host), "eidolon_world_failed_services",
          "Units and containers that have failed."},
         {"isolation", text(is_isolated ? "on" : unisolated, status->host != 0)},
         {"isolation_method", text(health->isolation, is_isolated)},
@@ -379,6 +392,8 @@ struct status_fields status_cluster_fields(const struct cluster *cluster,
         {NULL, age(leader->oldest_point_ms), "eidolon_oldest_restore_point_age_seconds",
          "How far back the world can be rewound."},
         {"operation", nested(status_operation_json(status))},
+        {NULL, flag(status->operation.holder != 0, true), "eidolon_operation_running",
+         "1 while a command such as `upgrade` changes the cluster."},
         {"conditions", nested(status_conditions_json(cluster, status))},
     }};
 }

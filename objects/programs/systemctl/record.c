@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,11 @@
 enum { LOCK_SUPERVISOR, LOCK_START, LOCK_HANDOVER }; /* bytes of the file */
 
 static int own_locks = -1;
+
+void record_note_failures(void)
+{
+    (void)prctl(SERVICES_CONTROL, (unsigned long)SERVICES_NOTE_FAILURES, 0ul, 0ul, 0ul);
+}
 
 const char *record_path(const char *name, const char *ending)
 {
@@ -145,6 +151,7 @@ void record_forget(const char *name)
 {
     if (record_read(name).supervisor == 0)
         (void)unlink(record_path(name, "state"));
+    record_note_failures();
 }
 
 bool record_claim(const char *name)
@@ -185,6 +192,7 @@ void record_write(const char *name, struct record *record, enum phase phase)
             (void)rename(next, record_path(name, "state"));
         close(file);
     }
+    record_note_failures();
     /* The start lock stays held until the processes of a failed start have exited or, if the
      * service has finished, until its supervisor has. */
     if (record_is_active(record) || phase == PHASE_PAUSES)

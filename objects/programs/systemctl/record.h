@@ -75,4 +75,7 @@ void log_note(const char *name, const char *sentence);
 /* Prints the last `lines` (SIZE_MAX: all) to `descriptor`. False: there is no log. */
 bool log_print(const char *name, size_t lines, int descriptor);
 
+/* Have the world count the failed units again. */
+void record_note_failures(void);
+
 #endif

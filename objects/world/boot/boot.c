@@ -311,6 +311,10 @@ int64_t boot_answer(uint64_t request)
         return STATE(boot).reboots;
     case SERVICES_PREPARED:
         STATE(boot).is_prepared = true;
+        failures_notice(STATE(boot).mode == BOOT_SYSTEMD);
+        return 0;
+    case SERVICES_NOTE_FAILURES:
+        failures_notice(STATE(boot).mode == BOOT_SYSTEMD);
         return 0;
     case SERVICES_FORK_INIT:
         return STATE(boot).mode == BOOT_IMAGE && init_reserve(process_current()) ? 0 : -EBUSY;

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/condition.h"
 #include "objects/linux/files/tree.h"
 #include "objects/linux/lib/text.h"
+#include "objects/session/notices.h"
 #include "objects/world/services/limits.h"
 #include "objects/world/services/own_text.h"
 #include "objects/world/services/places.h"
@@ -18,20 +20,21 @@ static void add(struct text *text, const char *name, size_t bytes, unsigned *cou
                  bytes < FAILURE_NAME_BYTES_MAX ? (int)bytes : FAILURE_NAME_BYTES_MAX, name);
 }
 
-static void report_of_systemd(struct text *text)
+static unsigned report_of_systemd(struct text *text)
 {
     unsigned count = 0;
     if (own_inode(SERVICES_FAILED_NEXT, false) != NULL) {
         text_add(text, "F -\n");
-        return;
+        return 0;
     }
     char *list = own_text_read(SERVICES_FAILED, NULL);
     if (list == NULL)
-        return;
+        return 0;
     for (const char *line = list; *(line += strspn(line, " \n")) != 0; line += strcspn(line, "\n"))
         add(text, line, strcspn(line, " \n"), &count);
     text_add(text, "F %u\n", count);
     free(list);
+    return count;
 }
 
 /* A record begins with the phase, which is 0 at the end, and with 1 after a failure. A service whose
@@ -47,7 +50,7 @@ static bool has_failed(const struct dentry *record, size_t name_bytes)
     return lock == NULL || lock->inode->locks == NULL;
 }
 
-static void report_of_supervisors(struct text *text)
+static unsigned report_of_supervisors(struct text *text)
 {
     const struct inode *state = own_inode(SERVICES_STATE, true);
     unsigned count = 0;
@@ -58,6 +61,7 @@ static void report_of_supervisors(struct text *text)
             add(text, at->name, (size_t)(dot - at->name), &count);
     }
     text_add(text, "F %u\n", count);
+    return count;
 }
 
 void failures_report(struct text *text, bool of_systemd)
@@ -66,4 +70,15 @@ void failures_report(struct text *text, bool of_systemd)
         report_of_systemd(text);
     else
         report_of_supervisors(text);
+}
+
+void failures_notice(bool of_systemd)
+{
+    char notice[sizeof CONDITION_FAILED_NOTICE + 16] = "";
+    struct text names = {0};
+    const unsigned count = of_systemd ? report_of_systemd(&names) : report_of_supervisors(&names);
+    text_free(&names);
+    if (count > 0)
+        (void)snprintf(notice, sizeof notice, CONDITION_FAILED_NOTICE "%u", count);
+    notice_put_of_world(NOTICE_FAILED, notice);
 }

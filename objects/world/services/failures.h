@@ -10,4 +10,7 @@ struct text;
  * refreshed, so ask again. No line: unknown. */
 void failures_report(struct text *text, bool of_systemd);
 
+/* Put their number into a notice, for monitors that may not ask the world. */
+void failures_notice(bool of_systemd);
+
 #endif

@@ -47,6 +47,7 @@ enum services_request {
     SERVICES_COUNT_REBOOTS, /* returns 0 during the first boot */
     SERVICES_PREPARED,      /* /run is that of this boot: clients' programs may start */
     SERVICES_FORK_INIT,     /* the caller's next child is an image's program, and process 1 */
+    SERVICES_NOTE_FAILURES, /* the set of failed units may have changed */
 };
 
 /* A drop-in below SERVICES_RUNTIME_UNITS that sorts last: the unit's supervisor runs a replaced

@@ -39,10 +39,13 @@ class Local(test_fleet_members.Local):
         operation = self.plant.status()["operation"]
         self.assertEqual(operation["running"], "node replace")
         self.assertEqual(self.plant.status()["conditions"], [])
+        metrics = "status", "-o", "prometheus"
+        self.assertRegex(self.plant.command(*metrics), "eidolon_operation_running{.*} 1")
         self.assertExit(self.plant.try_command("upgrade"), FAILED, "in progress: node replace")
         process.kill()
         process.wait()
         self.assertEqual(self.plant.status()["operation"]["unfinished"], ["node replace DIR 1"])
+        self.assertRegex(self.plant.command(*metrics), "eidolon_operation_running{.*} 0")
         self.assertExit(self.plant.try_command("resize", "--size", "1G"), FAILED, "is unfinished")
         self.finish()
         self.assert_nodes([2])

@@ -145,6 +145,9 @@ class Systemd(lab.TestCase):
         self.sh("systemd-run -u bad -p Type=oneshot -p ExecStartPost=false "
                 "sh -c 'printenv MODE; journalctl --sync'; true")
         wait_until(lambda: self.failed() == ["bad.service"], "status names it")
+        passive = "status", "--passive", "-o", "prometheus"
+        wait_until(lambda: "eidolon_world_failed_services{" in self.debian.command(*passive),
+                   "a monitor sees it")
         self.debian.wait_ok()
         wait_until(lambda: "failed services: bad.service\n" in self.debian.try_command(
             "status").stdout, "the table names it")

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "objects/programs/systemctl/pool.h"
+#include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/systemd/ignored.h"
 #include "objects/programs/systemctl/systemd/restarts.h"
 #include "objects/programs/systemctl/systemd/systemd.h"
@@ -45,6 +46,7 @@ static void write_list(void)
         remove_list();
     if (file >= 0)
         close(file);
+    record_note_failures();
 }
 
 /* Returns as read(2). */
