@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/json_member.h"
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status/status.h"
@@ -15,6 +16,15 @@
 
 /* What samples of this cluster bear. */
 static const struct cluster *about;
+static char about_name[NAME_MAX + 2], about_id[2 * CLUSTER_ID_BYTES + 1];
+
+static void identify(const struct cluster *cluster)
+{
+    about = cluster;
+    format_hex(cluster->id, CLUSTER_ID_BYTES, about_id);
+    const char *slash = strrchr(cluster->directory, '/');
+    text_copy(about_name, sizeof about_name, slash != NULL ? slash + 1 : cluster->directory);
+}
 
 static void print_text(const char *text)
 {
@@ -40,9 +50,9 @@ static void metric(const char *name, const char *help)
 /* `node` 0: of the whole cluster. */
 static void begin(const char *name, unsigned node)
 {
-    const char *directory = strrchr(about->directory, '/');
     printf("%s{cluster=\"", name);
-    print_text(directory != NULL ? directory + 1 : about->directory);
+    print_text(about_name);
+    printf("\",cluster_id=\"%s", about_id);
     if (node != 0) {
         printf("\",node=\"%u", node);
     }
@@ -224,7 +234,7 @@ static void print_control(const struct node_status *host)
 
 void status_print_prometheus(const struct cluster *cluster, const struct cluster_status *status)
 {
-    about = cluster;
+    identify(cluster);
     print_time();
     print_state(status);
     print_conditions(status);
@@ -251,7 +261,7 @@ void status_print_service_metrics(const struct cluster *cluster, json_t *service
 {
     const char *name;
     json_t *service;
-    about = cluster;
+    identify(cluster);
     metric("eidolon_service_running", "1 if the service's container runs.");
     json_object_foreach (services, name, service) {
         sample_service("eidolon_service_running", name, member_is(service, "state", "running"));

@@ -14,11 +14,11 @@ from lab import DEGRADED, EIDOLON, FAILED, OK, USAGE, eidolon, wait_until
 from sets import release
 from test_hosts_command import OnHosts
 
-SAMPLE = re.compile(r'^([a-z_]+)\{((?:[a-z]+="(?:[^"\\\n]|\\[\\"n])*",?)+)\} (\d+(?:\.\d+)?)$')
+SAMPLE = re.compile(r'^([a-z_]+)\{((?:[a-z_]+="(?:[^"\\\n]|\\[\\"n])*",?)+)\} (\d+(?:\.\d+)?)$')
 
 
 def samples(text):
-    """Of the text format: (name, labels) to value. Each has its HELP and TYPE before it."""
+    """Of the text format: (name, labels but the id) to value. Each follows its HELP and TYPE."""
     found, told = {}, {}
     for line in text.splitlines():
         if line.startswith("# "):
@@ -29,6 +29,8 @@ def samples(text):
         assert match, line
         name, labels, value = match.groups()
         assert told[name] == ["HELP", "TYPE"], line
+        labels, count = re.subn(r',cluster_id="[0-9a-f]{32}"', "", labels)
+        assert count == 1, line
         found[name, labels] = float(value)
     return found
 

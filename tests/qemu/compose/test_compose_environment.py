@@ -55,10 +55,11 @@ class Environment(lab.TestCase):
         listed = json.loads(self.app.command("ps", "-o", "json"))["services"]
         return {service["name"]: service[key] for service in listed}
 
-    def metrics(self, command):
+    def metrics(self, command, *options):
         """By name and service."""
-        found = re.findall(r'^eidolon_(\w+){cluster="c"(?:,service="(\w+)")?} (\d+)$',
-                           self.app.command(command, "-o", "prometheus"), re.MULTILINE)
+        found = re.findall(r'^eidolon_(\w+){cluster="c",cluster_id="\w+"'
+                           r'(?:,service="(\w+)")?} (\d+)$',
+                           self.app.command(command, "-o", "prometheus", *options), re.MULTILINE)
         return {(name, service): int(value) for name, service, value in found}
 
     def output(self, service, last):
@@ -152,6 +153,7 @@ class Environment(lab.TestCase):
         self.kill("dead")
         wait_until(lambda: self.metrics("status").get(("world_failed_services", "")) == 1,
                    "the failure")
+        self.assertEqual(self.metrics("status", "--passive")["world_failed_services", ""], 1)
         found = self.metrics("ps")
         self.assertEqual([(found["service_running", name], found.get(("service_healthy", name)))
                           for name in ("well", "ill", "dead")], [(1, 1), (1, 0), (0, None)])

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import tempfile
 
 import host_site
@@ -73,8 +74,8 @@ class Local(lab.TestCase):
         await_line(cluster, "node 1 has 1 online, its limit")
         cluster.wait_ok()
         self.assertEqual(shell(cluster, VIEW), view_of(2))
-        wait_until(lambda: 'cores_online{cluster="c",node="1"} 1' in
-                   cluster.command("status", "-o", "prometheus"), "the metric")
+        wait_until(lambda: re.search(r'cores_online{cluster="c",cluster_id="\w+",node="1"} 1',
+                                     cluster.command("status", "-o", "prometheus")), "the metric")
 
         place = pathlib.Path(cluster.directory).parent
         (place / "passphrase").write_text("a long passphrase\n")

@@ -139,8 +139,8 @@ class WithSpare(LocalCase):
         (spare,) = (node for node, role in roles.items() if role == ("spare", False))
         voters = sorted({2, 3, 4, 5} - {spare})
         self.assertIn("voting {}, {}, {}; spare {}\n".format(*voters, spare), self.do("status"))
-        self.assertIn(f'eidolon_node_voter{{cluster="c",node="{spare}"}} 0',
-                      self.do("status", "-o", "prometheus"))
+        self.assertRegex(self.do("status", "-o", "prometheus"),
+                         rf'eidolon_node_voter{{cluster="c",cluster_id="\w+",node="{spare}"}} 0')
         self.assertExit(self.main.try_command("move", spare), lab.FAILED, "a spare")
 
         # An outdated DIR/cluster does not make running nodes newcomers.
