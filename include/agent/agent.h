@@ -24,8 +24,11 @@
  *                     then `events next MS end 0|1`. MS: where to continue; end 1: no more
  *   agent monitor HEX|none
  *                     replace the monitor's public key (Ed25519). It may send `status`,
- *                     `roster get`, and `agent status`, `events`, `log` and `operation`.
+ *                     `roster get`, and `agent status`, `events`, `log`, `members` and `operation`.
  *                     `error STALE` for the last 64 keys that were replaced
+ *   agent members     `members generation N monitor HEX|none` and `data BASE64`: the lines
+ *                     `node ...` of that roster's settings, which a monitor cannot decrypt.
+ *                     `error NOT_FOUND` without a roster, or if the node is removed
  *   agent lease NODE, agent release NODE
  *                     hosts only: reserve the right to drain NODE for
  *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it

@@ -20,7 +20,8 @@ static inline bool agent_monitor_may_ask(const char *line)
 {
     return strcmp(line, "status") == 0 || strcmp(line, "agent status") == 0 ||
            strncmp(line, "agent events ", 13) == 0 || strncmp(line, "agent log ", 10) == 0 ||
-           strncmp(line, "roster get ", 11) == 0 || strcmp(line, "agent operation") == 0;
+           strncmp(line, "roster get ", 11) == 0 || strcmp(line, "agent operation") == 0 ||
+           strcmp(line, "agent members") == 0;
 }
 
 static inline bool agent_guest_may_ask(const char *line)

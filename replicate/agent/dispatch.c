@@ -31,6 +31,7 @@ static const struct handler {
     {"kernel", builtin_slots_request, QUEUED | ARGUMENTS | DATA},
     {"log", builtin_serve_log, ARGUMENTS},
     {"events", builtin_serve_events, ARGUMENTS},
+    {"members", builtin_serve_members, 0},
     {"monitor", builtin_serve_monitor, QUEUED | ARGUMENTS},
     {"disk", builtin_serve_disk, QUEUED | ARGUMENTS},
     {"uncache", builtin_serve_uncache, ARGUMENTS},

@@ -14,7 +14,7 @@ builtin_step builtin_serve_relay, builtin_serve_raw;
 bool builtin_node_answers(struct builtin_agent *agent, const char *line, const char *expected);
 
 /* monitoring.c */
-builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_monitor;
+builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_members, builtin_serve_monitor;
 
 /* backup.c */
 builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,

@@ -124,6 +124,49 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
     return true;
 }
 
+/* Returns their length. 0: the node cannot decrypt the roster. */
+static size_t read_node_lines(const struct boot_config *config, const struct roster *roster,
+                              char lines[ROSTER_SETTINGS_BYTES])
+{
+    struct roster_secrets secrets;
+    struct identity identity;
+    size_t used = 0;
+    identity_from_seed(&identity, config->identity_seed);
+    const bool is_open =
+        roster_open_as_node(roster, config->node_number, &identity, &secrets) == STATUS_OK;
+    for (const char *line = is_open ? secrets.settings : ""; *line != '\0';) {
+        const char *end = strchr(line, '\n');
+        const size_t bytes = end != NULL ? (size_t)(end + 1 - line) : strlen(line);
+        if (strncmp(line, "node ", strlen("node ")) == 0) {
+            memcpy(lines + used, line, bytes);
+            used += bytes;
+        }
+        line += bytes;
+    }
+    identity_wipe(&identity);
+    sodium_memzero(&secrets, sizeof secrets);
+    return used;
+}
+
+void member_list(const struct boot_config *config, const struct roster *roster,
+                 const struct agent_monitor_keys *monitor, char reply[MEMBER_LIST_BYTES])
+{
+    char lines[ROSTER_SETTINGS_BYTES], key[2 * AGENT_KEY_BYTES + 1] = "none";
+    char data[sodium_base64_ENCODED_LEN(sizeof lines, sodium_base64_VARIANT_ORIGINAL)];
+    const size_t bytes = read_node_lines(config, roster, lines);
+    if (bytes == 0) {
+        (void)snprintf(reply, MEMBER_LIST_BYTES, "error NOT_FOUND no roster has this node\n");
+        return;
+    }
+    if (monitor->has_key) {
+        sodium_bin2hex(key, sizeof key, monitor->key, sizeof monitor->key);
+    }
+    sodium_bin2base64(data, sizeof data, (const uint8_t *)lines, bytes,
+                      sodium_base64_VARIANT_ORIGINAL);
+    (void)snprintf(reply, MEMBER_LIST_BYTES, "members generation %llu monitor %s\ndata %s\nok\n",
+                   (unsigned long long)roster->head.generation, key, data);
+}
+
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32])
 {
     struct owner_keys keys = {0};

@@ -8,6 +8,7 @@
 #include "crypto/owner_server.h"
 #include "crypto/roster.h"
 #include "include/agent/operation.h"
+#include "include/agent/rules.h"
 #include "include/agent/settings.h"
 #include "include/disk/boot_owner.h"
 
@@ -36,6 +37,11 @@ MUST_CHECK const char *member_check_offer(const struct roster_head *head, const 
  * False: the node is removed, and `config` is unchanged. */
 bool member_follow(struct boot_config *config, const struct roster *roster,
                    const struct agent_seeds *seeds);
+
+/* The whole reply to `agent members`. */
+enum { MEMBER_LIST_BYTES = 2 * ROSTER_SETTINGS_BYTES };
+void member_list(const struct boot_config *config, const struct roster *roster,
+                 const struct agent_monitor_keys *monitor, char reply[MEMBER_LIST_BYTES]);
 
 /* The administrators, and `proposer` unless that is zeros. */
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32]);

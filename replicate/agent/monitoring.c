@@ -1,9 +1,10 @@
-/* Serves the log, the events and the monitor's key. */
+/* Serves the log, the events, the members and the monitor's key. */
 #include <string.h>
 
 #include "include/agent/agent.h"
 #include "include/event.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 
 /* What follows the events of a reply. */
 enum { EVENTS_END_BYTES = 64 };
@@ -95,6 +96,14 @@ void builtin_serve_events(struct builtin_agent *agent, struct builtin_request *r
 }
 
 /* --- The monitor's key --- */
+
+void builtin_serve_members(struct builtin_agent *agent, struct builtin_request *request)
+{
+    char reply[MEMBER_LIST_BYTES];
+    member_list(&agent->settings.module.config, &agent->roster.newest, &agent->settings.monitor,
+                reply);
+    agent->platform->reply(agent->platform->context, request->ticket, reply, NULL, 0);
+}
 
 static void apply_monitor(struct builtin_agent *agent, struct builtin_request *request)
 {

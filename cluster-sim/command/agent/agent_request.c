@@ -257,6 +257,15 @@ static void read_monitor(struct agent *agent)
     owner_server_set_monitor(agent->listener.server, keys.has_key ? keys.key : NULL);
 }
 
+static void answer_members(struct agent *agent, uint64_t ticket)
+{
+    char reply[MEMBER_LIST_BYTES];
+    struct agent_monitor_keys keys;
+    load_monitor_keys(&keys);
+    member_list(&agent->member.module.parts.config, &agent->member.module.roster, &keys, reply);
+    answer(agent, ticket, reply);
+}
+
 static const char *answer_lease(const char *text, bool takes)
 {
     static uint64_t holder, until_ms;
@@ -302,6 +311,8 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, agent_list_events(agent, what + 7));
     } else if (strncmp(what, "monitor ", 8) == 0) {
         answer(agent, ticket, take_monitor(agent, what + 8));
+    } else if (strcmp(what, "members") == 0) {
+        answer_members(agent, ticket);
     } else if (strncmp(what, "lease ", 6) == 0 || strncmp(what, "release ", 8) == 0) {
         answer(agent, ticket, answer_lease(strchr(what, ' ') + 1, what[0] == 'l'));
     } else if (strcmp(what, "backup") == 0 || strcmp(what, "backup file") == 0) {

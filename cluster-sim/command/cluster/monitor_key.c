@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/command.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/network/background_process.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
@@ -14,6 +15,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "crypto/identity.h"
 
 static const struct command_option new_option = {
@@ -47,11 +49,38 @@ static enum outcome keep_key(const struct cluster *cluster, const struct monitor
     return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MONITOR_KEPT_FILE, error);
 }
 
+/* Returns 0 or an errno value, after which `directory` is gone. */
+static int fill_directory(const struct cluster *cluster, const char *directory,
+                          const struct monitor_key *key, const struct roster_head *head)
+{
+    enum { KEY, HEAD, NAME, CLUSTER, FILES };
+    static const char *const names[FILES] = {MONITOR_FILE, MONITOR_HEAD_FILE, MONITOR_NAME_FILE,
+                                             "cluster"};
+    const char *name = strrchr(cluster->directory, '/') + 1;
+    char paths[FILES][PATH_MAX + 16];
+    for (unsigned at = 0; at < FILES; at++) {
+        (void)snprintf(paths[at], sizeof paths[at], "%s/%s", directory, names[at]);
+    }
+    int error = monitor_write(paths[KEY], cluster->members, key);
+    error = error != 0 ? error : file_write(paths[HEAD], head, sizeof *head);
+    error = error != 0 ? error : file_write(paths[NAME], name, strlen(name));
+    error = error != 0 ? error : cluster_write(cluster, paths[CLUSTER]);
+    if (error != 0) {
+        for (unsigned at = 0; at < FILES; at++) {
+            (void)unlink(paths[at]);
+        }
+        (void)rmdir(directory);
+    }
+    return error;
+}
+
 /* Create the directory atomically. */
 static enum outcome make_directory(const struct cluster *cluster, const char *name,
                                    const struct monitor_key *key)
 {
-    char directory[PATH_MAX], file[PATH_MAX + 16];
+    char directory[PATH_MAX];
+    struct roster_head head;
+    TRY(roster_file_head(cluster, &head));
     if (!cluster_resolve(cluster, name, directory)) {
         return outcome_fail(OUTCOME_USAGE, "the name of the directory is too long");
     }
@@ -59,17 +88,7 @@ static enum outcome make_directory(const struct cluster *cluster, const char *na
     if (error == EEXIST) {
         return outcome_fail(OUTCOME_FAILED, "%s exists already; name another directory", name);
     }
-    if (error == 0) {
-        (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, directory);
-        error = monitor_write(file, cluster->members, key);
-        (void)snprintf(file, sizeof file, "%s/cluster", directory);
-        error = error != 0 ? error : cluster_write(cluster, file);
-        if (error != 0) {
-            (void)snprintf(file, sizeof file, "%s/" MONITOR_FILE, directory);
-            (void)unlink(file);
-            (void)rmdir(directory);
-        }
-    }
+    error = error != 0 ? error : fill_directory(cluster, directory, key, &head);
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot make the directory %s: %s", name,
                                      strerror(error));

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/disks/bundle.h"
 #include "cluster-sim/command/fleet/members/members.h"
 #include "cluster-sim/command/install/hosted.h"
+#include "cluster-sim/command/install/inherit.h"
 #include "cluster-sim/command/install/machine.h"
 #include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/agents/port.h"
@@ -248,6 +249,19 @@ static enum outcome revise_accel(struct cluster *cluster, node_set nodes)
     return settings_change_revise(cluster, "deploy", "");
 }
 
+/* A host may have been blank. */
+static void pass_monitor_key(const struct cluster *cluster, node_set nodes)
+{
+    if (nodes != 0) {
+        status_collect(cluster, &status);
+    }
+    FOR_EACH_NODE (node, nodes) {
+        if (!status.nodes[node].host_silent) {
+            (void)inherit_monitor_key(cluster, &status, node);
+        }
+    }
+}
+
 /* Hosts that fail do not keep the others from it; each is said, with what to do. */
 static enum outcome deploy_command(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -280,6 +294,7 @@ static enum outcome deploy_command(struct cluster *cluster, const struct argumen
     if (spared != 0) {
         return outcome_fail(OUTCOME_DEGRADED, "not all nodes are installed (see the reason above)");
     }
+    pass_monitor_key(cluster, nodes & known);
     TRY(node_settings_note_accel(cluster));
     progress("the nodes are installed; check them: %s status %s", command_name(), cluster->shown);
     return OUTCOME_OK;

@@ -1,6 +1,8 @@
 #include "cluster-sim/command/install/inherit.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/own_files.h"
@@ -52,18 +54,44 @@ enum outcome inherit_kernel(const struct cluster *cluster, const struct cluster_
                : OUTCOME_OK;
 }
 
+enum { KEY_DIGITS = 2 * IDENTITY_PUBLIC_BYTES };
+
+/* The key that most of the other nodes have; a single one may have missed its revocation. */
+static bool find_common_key(const struct cluster *cluster, const struct cluster_status *current,
+                            unsigned new_node, char digits[KEY_DIGITS + 1])
+{
+    static struct background_call call;
+    char keys[COMMAND_NODES_MAX + 1][KEY_DIGITS + 1] = {""};
+    node_set others = cluster->members & ~node_set_of(new_node);
+    FOR_EACH_NODE (node, others) {
+        if (!current->nodes[node].host_silent &&
+            node_request(&call, node, COMMAND_STATUS_DEADLINE_MS, "agent members") == STATUS_OK &&
+            sscanf(call.text, "members generation %*s monitor %64[0-9a-f]", keys[node]) != 1) {
+            others &= ~node_set_of(node); /* it has none, as it may be new too */
+        }
+    }
+    FOR_EACH_NODE (node, others) {
+        node_set holders = 0;
+        FOR_EACH_NODE (other, others) {
+            holders |= strcmp(keys[node], keys[other]) == 0 ? node_set_of(other) : 0;
+        }
+        if (keys[node][0] != 0 && node_set_is_majority(holders, others)) {
+            memcpy(digits, keys[node], sizeof keys[node]);
+            return true;
+        }
+    }
+    return false;
+}
+
 enum outcome inherit_monitor_key(const struct cluster *cluster,
                                  const struct cluster_status *current, unsigned new_node)
 {
     static struct background_call call;
     struct monitor_key key;
     struct identity identity;
-    char digits[2 * IDENTITY_PUBLIC_BYTES + 1];
+    char digits[KEY_DIGITS + 1];
     int error = secrets_prepare();
     error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, 0, &key);
-    if (error == ENOENT) {
-        return OUTCOME_OK;
-    }
     if (error == 0) {
         identity_from_seed(&identity, key.seed);
         format_hex(identity.public_key, sizeof identity.public_key, digits);
@@ -79,7 +107,13 @@ enum outcome inherit_monitor_key(const struct cluster *cluster,
                                   digits);
         }
     }
-    return status == STATUS_OK
+    if ((error == ENOENT || status == STATUS_STALE) &&
+        find_common_key(cluster, current, new_node, digits)) {
+        error = 0;
+        status = node_request(&call, new_node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent monitor %s",
+                              digits);
+    }
+    return status == STATUS_OK || error == ENOENT
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_DEGRADED,
                               "node %u is installed, but lacks the read-only key: %s; send it: %s "

@@ -19,7 +19,7 @@ static enum outcome read_keys(struct background_hosts *hosts, const struct clust
     hosts->monitor = monitor_is_here();
     int error = secrets_prepare();
     if (error == 0 && hosts->monitor) {
-        error = monitor_read(MONITOR_FILE, cluster->members, keys);
+        error = monitor_load(cluster, keys);
         if (error == 0) {
             identity_from_seed(&hosts->owner, keys->seed);
         }

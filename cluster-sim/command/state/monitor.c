@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
+#include "crypto/roster.h"
 
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };
 #define HEADING "eidolon-monitor 1"
@@ -59,4 +60,29 @@ int monitor_write(const char *path, node_set nodes, const struct monitor_key *ke
     int error = file_write(path, text, (size_t)bytes);
     explicit_bzero(text, sizeof text);
     return error;
+}
+
+bool monitor_read_head(const struct cluster *cluster, struct roster_head *head)
+{
+    char content[sizeof *head + 2];
+    size_t bytes = 0;
+    if (file_read(MONITOR_HEAD_FILE, content, sizeof content, &bytes) != 0 ||
+        bytes != sizeof *head) {
+        return false;
+    }
+    memcpy(head, content, sizeof *head);
+    return roster_check_head(head) == NULL &&
+           memcmp(head->cluster_id, cluster->id, sizeof cluster->id) == 0;
+}
+
+int monitor_load(const struct cluster *cluster, struct monitor_key *key)
+{
+    struct roster_head head;
+    if (!monitor_read_head(cluster, &head)) {
+        return monitor_read(MONITOR_FILE, cluster->members, key);
+    }
+    FOR_EACH_NODE (node, node_set_up_to(COMMAND_NODES_MAX)) {
+        memcpy(key->identities[node - 1], head.nodes[node - 1].key, IDENTITY_PUBLIC_BYTES);
+    }
+    return monitor_read(MONITOR_FILE, 0, key);
 }

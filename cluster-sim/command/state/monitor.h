@@ -3,6 +3,8 @@
  *
  *   FOLDER/cluster   as in the cluster's own directory; it has no secrets
  *   FOLDER/monitor   the key, and the nodes' public keys
+ *   FOLDER/head      that of the newest roster seen (nodes/roster/follow.h); its keys come first
+ *   FOLDER/name      the name of the directory that it was made from, for metrics
  *   DIR/ssh/monitor  the owner's copy, to issue it again
  *
  * A cluster has one such key. A new one replaces it on each host that receives it. */
@@ -15,8 +17,11 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "crypto/identity.h"
+#include "include/disk/roster.h"
 
 #define MONITOR_FILE "monitor"
+#define MONITOR_HEAD_FILE "head"
+#define MONITOR_NAME_FILE "name"
 #define MONITOR_KEPT_FILE "ssh/monitor"
 
 struct monitor_key {
@@ -33,6 +38,12 @@ MUST_CHECK int monitor_read(const char *path, node_set nodes, struct monitor_key
 
 /* Write such a file. Returns 0 or an errno value. */
 MUST_CHECK int monitor_write(const char *path, node_set nodes, const struct monitor_key *key);
+
+/* Read MONITOR_HEAD_FILE. False: there is no valid one. */
+MUST_CHECK bool monitor_read_head(const struct cluster *cluster, struct roster_head *head);
+
+/* The key of a monitor's directory, with the nodes' newest keys. Returns 0 or an errno value. */
+MUST_CHECK int monitor_load(const struct cluster *cluster, struct monitor_key *key);
 
 /* Report that the command is not allowed with a read-only key. Returns FAILED. */
 MUST_CHECK enum outcome monitor_refuse(const struct cluster *cluster);

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/member_lines.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_fields.h"
@@ -22,8 +23,11 @@ static void identify(const struct cluster *cluster)
 {
     about = cluster;
     format_hex(cluster->id, CLUSTER_ID_BYTES, about_id);
-    const char *slash = strrchr(cluster->directory, '/');
-    text_copy(about_name, sizeof about_name, slash != NULL ? slash + 1 : cluster->directory);
+    if (!monitor_is_here() ||
+        file_read(MONITOR_NAME_FILE, about_name, sizeof about_name, NULL) != 0) {
+        const char *slash = strrchr(cluster->directory, '/');
+        text_copy(about_name, sizeof about_name, slash != NULL ? slash + 1 : cluster->directory);
+    }
 }
 
 static void print_text(const char *text)

@@ -161,7 +161,6 @@ class Hosts(Site):
         self.readdress(d, shared)
         self.assertExit(self.eidolon("deploy", "plant", shared), OK, "node 3 has a new key")
         self.assert_hosts(a, b, d)
-        self.done("monitor-key", "plant")
         self.assert_hosts(a, b, d, name="eyes")
 
         def third_voter():

@@ -233,6 +233,23 @@ static void test_agent_configure_time_server_needs_no_restart_but_timers_do(void
     assert_int_equal(booted_module().config.time_server_port[0], 123);
 }
 
+static void test_agent_members_names_hosts_and_no_other_setting(void **state)
+{
+    (void)state;
+    static struct roster_draft draft;
+    const struct identity ann = identity_of("ann");
+    expect("agent members", "error NOT_FOUND");
+    sign(4, SEED, "ann", "ann");
+    draft.head = roster.head;
+    strcpy(draft.secrets.settings, "secret 1\nnode 1 host a\nother 2");
+    assert_int_equal(roster_sign(&roster, &draft, &ann, (const uint8_t[32]){1}), STATUS_OK);
+    fake.node_roster = &roster;
+    fake_agent_run(&fake, 1000);
+    expect("agent members", "members generation 4 monitor none\ndata bm9kZSAxIGhvc3QgYQo=\nok\n");
+    commit(5, "a successor", "ann");
+    expect("agent members", "error NOT_FOUND");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +262,7 @@ int main(void)
         AGENT_TEST(test_agent_roster_without_the_node_keeps_it_down),
         AGENT_TEST(test_agent_roster_new_key_survives_a_power_cut_at_any_write),
         AGENT_TEST(test_agent_roster_finds_its_seed_after_a_rival_has_sent_another),
+        AGENT_TEST(test_agent_members_names_hosts_and_no_other_setting),
         AGENT_TEST(test_agent_configure_applies_once_and_at_the_next_boot),
         AGENT_TEST(test_agent_configure_refuses_what_the_node_cannot_have),
         AGENT_TEST(test_agent_configure_time_server_needs_no_restart_but_timers_do),

@@ -428,9 +428,10 @@ static void print_result(const struct change *change, const char *prefix)
                  "keys rotate %s",
                  command_name(), cluster->shown);
     }
-    if (change->steps_done > 0 && access(MONITOR_KEPT_FILE, F_OK) == 0) {
-        progress("read-only directories do not learn of other hosts; make a new one: %s "
-                 "monitor-key %s FOLDER",
+    if (change->steps_done > 0 && access(MONITOR_KEPT_FILE, F_OK) == 0 &&
+        (cluster->members & ~change->journal.plan.joining) == 0) {
+        progress("no former host is left to tell read-only directories of the new ones; if one "
+                 "has missed that, make it again: %s monitor-key %s FOLDER",
                  command_name(), cluster->shown);
     }
     printf("%svoters: %s; spares: %s\n", prefix, numbers_of(voters, cluster_voters(cluster)),

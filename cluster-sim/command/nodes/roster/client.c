@@ -16,6 +16,7 @@
 #include "cluster-sim/command/nodes/roster/adopt.h"
 #include "cluster-sim/command/nodes/roster/agent.h"
 #include "cluster-sim/command/nodes/roster/choice.h"
+#include "cluster-sim/command/nodes/roster/follow.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
@@ -95,7 +96,7 @@ struct offers {
 /* Agents are asked if they have keys that DIR does not know, or, without a leader, if their nodes
  * are stopped or removed. */
 static void collect_offers(const struct cluster *cluster, const struct cluster_status *status,
-                           struct offers *offers)
+                           uint64_t generation, struct offers *offers)
 {
     offers->nodes = offers->authenticated = 0;
     FOR_EACH_NODE (node, cluster->members) {
@@ -103,10 +104,10 @@ static void collect_offers(const struct cluster *cluster, const struct cluster_s
         struct roster *roster = &offers->of[node];
         const bool is_fetched =
             about->answered
-                ? about->roster.generation > cluster->generation && fetch_from_node(node, roster)
+                ? about->roster.generation > generation && fetch_from_node(node, roster)
                 : (about->host_refuses || (status->leader == 0 && !about->host_silent)) &&
                       fetch_from_agent(cluster, node, roster);
-        if (is_fetched && roster->head.generation > cluster->generation) {
+        if (is_fetched && roster->head.generation > generation) {
             offers->nodes |= node_set_of(node);
             offers->authenticated |= about->answered ? node_set_of(node) : 0;
         }
@@ -122,36 +123,6 @@ static bool is_vouched_for(const struct offers *offers, unsigned node, node_set 
         holders |= memcmp(&offers->of[other], roster, sizeof *roster) == 0 ? node_set_of(other) : 0;
     }
     return node_set_is_majority(holders, members);
-}
-
-/* A read-only directory cannot decrypt the hosts' names. But it can follow a node that has a new
- * key at the same address, as after `deploy`. False: nothing has changed. */
-static bool update_monitor(const struct cluster *cluster, const struct cluster_status *status)
-{
-    static struct offers offers;
-    struct monitor_key key;
-    node_set refusing = 0;
-    bool is_changed = false;
-    FOR_EACH_NODE (node, cluster->members) {
-        refusing |= status->nodes[node].host_refuses ? node_set_of(node) : 0;
-    }
-    if (refusing == 0) {
-        return false;
-    }
-    collect_offers(cluster, status, &offers);
-    const unsigned first = node_set_next(offers.authenticated, 0);
-    const struct roster_head *head = &offers.of[first].head;
-    if (is_vouched_for(&offers, first, cluster->members) &&
-        monitor_read(MONITOR_FILE, cluster->members, &key) == 0) {
-        FOR_EACH_NODE (node, refusing & roster_members(head)) {
-            uint8_t *known = key.identities[node - 1];
-            is_changed |= memcmp(known, head->nodes[node - 1].key, IDENTITY_PUBLIC_BYTES) != 0;
-            memcpy(known, head->nodes[node - 1].key, IDENTITY_PUBLIC_BYTES);
-        }
-    }
-    is_changed = is_changed && monitor_write(MONITOR_FILE, cluster->members, &key) == 0;
-    sodium_memzero(&key, sizeof key);
-    return is_changed;
 }
 
 static enum outcome adopt(struct cluster *cluster, const struct roster *roster)
@@ -178,58 +149,78 @@ enum outcome roster_client_adopt(struct cluster *cluster, const struct roster *r
     return adopt(cluster, roster);
 }
 
-static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_status *status)
+/* *out: the offer that replaces `known`, or NULL. */
+static enum outcome choose(const struct cluster *cluster, const struct offers *offers,
+                           const struct roster_head *known, const struct roster **out)
 {
-    static struct offers offers;
-    struct roster_head known;
     node_set valid = 0, vouched = 0;
-    collect_offers(cluster, status, &offers);
-    if (offers.nodes == 0) {
-        return OUTCOME_OK;
-    }
-    TRY(roster_file_head(cluster, &known));
-    FOR_EACH_NODE (node, offers.nodes) {
-        const struct roster *roster = &offers.of[node];
+    FOR_EACH_NODE (node, offers->nodes) {
+        const struct roster *roster = &offers->of[node];
         /* DIR may not know the signer yet. */
-        const bool is_vouched = is_vouched_for(&offers, node, roster_staying(&known));
+        const bool is_vouched = is_vouched_for(offers, node, roster_staying(known));
         const char *refusal =
-            is_vouched ? roster_check(roster, &known) : roster_check_later(roster, &known);
+            is_vouched ? roster_check(roster, known) : roster_check_later(roster, known);
         if (refusal == NULL) {
             valid |= node_set_of(node);
             vouched |= is_vouched ? node_set_of(node) : 0;
-        } else if (memcmp(roster->head.lineage, known.lineage, sizeof known.lineage) == 0) {
+        } else if (memcmp(roster->head.lineage, known->lineage, sizeof known->lineage) == 0) {
             progress("warning: the later roster of node %u is ignored: %s", node, refusal);
         }
     }
-    if (valid == 0) {
-        return OUTCOME_OK;
-    }
-    const unsigned chosen = roster_choose(offers.of, vouched != 0 ? vouched : valid, &known);
-    if (chosen == 0) {
+    const unsigned chosen = roster_choose(offers->of, vouched != 0 ? vouched : valid, known);
+    if (valid != 0 && chosen == 0) {
         return outcome_fail(
             OUTCOME_FAILED,
             "%s is out of date, and the hosts' rosters revoke each other's signers, "
             "so one may be forged; get a current directory: %s help admin",
             cluster->shown, command_name());
     }
-    return adopt(cluster, &offers.of[chosen]);
+    *out = chosen != 0 ? &offers->of[chosen] : NULL;
+    return OUTCOME_OK;
+}
+
+static enum outcome adopt_newest(struct cluster *cluster, const struct cluster_status *status,
+                                 bool *is_changed)
+{
+    static struct offers offers;
+    const struct roster *chosen = NULL;
+    struct roster_head known;
+    const uint64_t before = cluster->generation;
+    collect_offers(cluster, status, before, &offers);
+    if (offers.nodes != 0) {
+        TRY(roster_file_head(cluster, &known));
+        TRY(choose(cluster, &offers, &known, &chosen));
+    }
+    const enum outcome outcome = chosen != NULL ? adopt(cluster, chosen) : OUTCOME_OK;
+    *is_changed = cluster->generation != before;
+    return outcome;
+}
+
+/* The same for a read-only directory. */
+static enum outcome follow_newest(struct cluster *cluster, const struct cluster_status *status,
+                                  bool *is_changed)
+{
+    static struct offers offers;
+    const struct roster *chosen = NULL;
+    struct roster_head known;
+    const bool has_head = monitor_read_head(cluster, &known);
+    collect_offers(cluster, status, has_head ? known.generation : cluster->generation, &offers);
+    if (offers.nodes != 0) {
+        const unsigned first = node_set_next(offers.authenticated, 0);
+        TRY(roster_follow_known(cluster, &offers.of[first].head, &known));
+        TRY(choose(cluster, &offers, &known, &chosen));
+    }
+    return roster_follow(cluster, status, chosen != NULL ? &chosen->head : NULL, is_changed);
 }
 
 enum outcome roster_client_refresh(struct cluster *cluster, struct cluster_status *status)
 {
     enum outcome outcome = OUTCOME_OK;
     status_collect(cluster, status);
-    if (monitor_is_here()) {
-        if (update_monitor(cluster, status)) {
-            outcome = background_process_reload(cluster);
-            status_collect(cluster, status);
-        }
-        return outcome;
-    }
     for (unsigned round = 0; round < REFRESHES_MAX && outcome == OUTCOME_OK; round++) {
-        const uint64_t before = cluster->generation;
-        outcome = adopt_newest(cluster, status);
-        if (cluster->generation == before) {
+        bool is_changed = false;
+        outcome = (monitor_is_here() ? follow_newest : adopt_newest)(cluster, status, &is_changed);
+        if (!is_changed) {
             break;
         }
         status_collect(cluster, status);
