@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import unpacked
 from sets import slow
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -56,11 +57,12 @@ class Alerts(unittest.TestCase):
         checks = [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
                    "eval_time": f"{minute}m", "exp_samples": expected} for minute in minutes]
         test = {"interval": "1m", "input_series": [*series, *others], "promql_expr_test": checks}
+        usr, begin = unpacked.programs("promtool")
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
             json.dump({"rule_files": [str(RULES)], "tests": [test]}, file)
             file.flush()
-            result = subprocess.run(["promtool", "test", "rules", file.name], text=True,
-                                    capture_output=True, check=False)
+            result = subprocess.run([*begin, f"{usr}/bin/promtool", "test", "rules", file.name],
+                                    text=True, capture_output=True, check=False)
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
 
     def test_alerts_healthy_cluster_fires_none(self):

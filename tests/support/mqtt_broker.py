@@ -8,10 +8,9 @@ import random
 import subprocess
 import tempfile
 
+import unpacked
 from processes import Process, wait_for
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BUILD = os.environ.get("BUILD", os.path.join(ROOT, "build"))
 DEADLINE_S = float(os.environ.get("WORLD_TEST_DEADLINE_S", "300"))
 PORTS = range(20000, 32000)  # Linux gives none of them to a client by itself
 
@@ -25,23 +24,12 @@ listener {port} 127.0.0.1
 """
 
 
-def programs():
-    """Where mosquitto's programs are, and what begins their command lines."""
-    fetch = os.path.join(ROOT, "third-party", "fetch.sh")
-    done = subprocess.run([fetch, BUILD, "--program", "mosquitto"], capture_output=True, text=True)
-    if done.returncode != 0:
-        raise AssertionError(done.stderr)
-    usr = os.path.join(BUILD, "third-party", "programs", "mosquitto", "usr")
-    loader = os.path.join(usr, "lib64", "ld-linux-x86-64.so.2")
-    return usr, [loader, "--library-path", os.path.join(usr, "lib", "x86_64-linux-gnu")]
-
-
 class Broker:
     """On a port of 127.0.0.1, which it keeps when it is started again. `password`: of the user
     `tank`, who alone may connect; None: everybody may."""
 
     def __init__(self, password=None):
-        self.usr, self.begin = programs()
+        self.usr, self.begin = unpacked.programs("mosquitto")
         self.folder = tempfile.TemporaryDirectory(prefix="mosquitto.")
         self.settings = "allow_anonymous true\n"
         if password is not None:

@@ -23,7 +23,8 @@ import time
 import debian_system
 import faults
 from lab import EIDOLON, ROOT, TestCase, wait_until
-from mqtt_broker import BUILD, Broker
+from mqtt_broker import Broker
+from unpacked import BUILD
 
 FAULTS = int(os.environ.get("EIDOLON_FAULTS", "10"))
 PACKAGES = ("radicale", "limnoria", "python3-pymodbus", "python3-serial-asyncio",
