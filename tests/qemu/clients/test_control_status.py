@@ -40,7 +40,7 @@ class Real(Scenario):
         wait_until(lambda: self.states() == {"scan": "runs", "display": "runs"}, "both run")
         self.cluster.execute("plant.registers.force(0, 0)")
         wait_until(lambda: self.states().get("scan") == "safe", "a scan raised")
-        self.assertExit(self.cluster.try_command("status"), DEGRADED)
+        self.assertEqual(self.cluster.try_command("status").returncode, DEGRADED)
         self.assertRegex(self.cluster.command("status", "-o", "prometheus", "--passive"),
                          r'eidolon_task_failures_total{.*task="scan"} [1-9]')
         host = self.cluster.wait_host()
