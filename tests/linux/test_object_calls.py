@@ -62,6 +62,29 @@ class Interpreter(ObjectsTest):
                   root.twice(4), root.later(1), root.acct.balance)
             """, "[['b', 2]] 1 True ['b'] 8 2 9")
 
+    def test_a_change_to_a_copy_is_refused_and_an_assignment_arrives(self):
+        self.value("root.acct.orders, root.table = [], {'mail': {'ports': [25]}}")
+        self.gives("""
+            acct, table = root.acct, root.table
+            for copy in (acct.orders, table["mail"], table["mail"]["ports"], table.get("mail"),
+                         table.setdefault("new", []), table.values()[0], table.items()[0][1]):
+                try: print("lost:", copy, copy.clear())
+                except TypeError as error: assert "is a copy" in str(error)
+            acct.orders = acct.orders + ["tea"]
+            acct.echo([1]).clear(), table.pop("new").clear(), table.copy().clear()
+            print(acct.orders, json.dumps(table["mail"]))
+            """, "['tea'] {\"ports\": [25]}")
+
+    def test_a_callers_own_object_is_read_back_as_itself(self):
+        self.gives("""
+            import dataclasses
+            @dataclasses.dataclass(frozen=True)
+            class Cart: items: list
+            root.acct.balance = [cart := Cart([])]
+            root.acct.balance[0].items.append("tea")
+            print(root.acct.balance[0] is cart, cart.items)
+            """, "True ['tea']")
+
     def test_a_connection_follows_rename_and_ends_with_unlink(self):
         self.gives("""
             raw, deep = Raw("/acct"), "/" + "d" * 200

@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     Description = tuple[dict[str, bool] | None, bool | None]
 
 RECEIVE_BYTES = 64 << 10
-READS = ("rpc.get", "rpc.getitem", "rpc.iter")
+# These return parts of the object. The last four are a mapping's ways to read its items.
+READS = ("rpc.get", "rpc.getitem", "rpc.iter", "get", "setdefault", "values", "items")
 
 
 class Proxy:
@@ -219,6 +220,12 @@ def invoke(proxy: Proxy, method: str, params: Any) -> Any:
         return call(proxy, method, encoder.encode(params, codec.ENVELOPE_LEVELS - 1),
                     takes_records=takes_records)
 
+    def resolve(token: str) -> object:
+        target = of_token(token, user_of(proxy._address), proxy._grant)
+        originals[id(target)] = target
+        return target
+
+    originals: dict[int, object] = {}
     takes_records = (described.get(identity_of(proxy._address)) or describe(proxy))[1]
     try:
         result = send()
@@ -229,13 +236,11 @@ def invoke(proxy: Proxy, method: str, params: Any) -> Any:
         takes_records = not takes_records
         result = send()
     try:
-        result = codec.decode(
-            result, lambda token: of_token(token, user_of(proxy._address), proxy._grant),
-            lambda record: of_record(record, proxy))
+        result = codec.decode(result, resolve, lambda record: of_record(record, proxy))
     except ValueError as error:
         message = f"{method} has run, but its result has an {error}"
         raise errors.exception_for(errors.UNSENDABLE, message) from None
-    return records.read_only(result) if takes_records and method in READS else result
+    return records.read_only(result, originals) if method in READS else result
 
 
 # --- Connections

@@ -1,4 +1,4 @@
-"""An application's values in another process: records without a class, and read-only copies."""
+"""Values in another process: an application's records without a class, and read-only copies."""
 
 from __future__ import annotations
 
@@ -90,18 +90,19 @@ SetCopy = copy_class(set, "add clear difference_update discard intersection_upda
                      "symmetric_difference_update update __iand__ __ior__ __isub__ __ixor__")
 
 
-def read_only(value: Any) -> Any:
-    """For a result that has just been decoded. It recurses as deep as that is nested."""
-    if type(value) is list:
-        return ListCopy(map(read_only, value))
-    if type(value) is tuple:
-        return tuple(map(read_only, value))
-    if type(value) is dict:
-        return DictCopy(zip(value, map(read_only, value.values())))
-    if type(value) is Record or is_frozen(type(value)) and not hasattr(value, "_value_"):
-        import copy
+def read_only(value: Any, originals: dict[int, object]) -> Any:
+    """For a result that has just been decoded. It recurses as deep as that is nested.
 
-        value = copy.copy(value)  # a reference can lead to one of this process
+    `originals` has, by id, the objects that came by reference, and so are no copies."""
+    if id(value) in originals:
+        return value
+    if type(value) is list:
+        return ListCopy([read_only(item, originals) for item in value])
+    if type(value) is tuple:
+        return tuple([read_only(item, originals) for item in value])
+    if type(value) is dict:
+        return DictCopy({key: read_only(item, originals) for key, item in value.items()})
+    if type(value) is Record or is_frozen(type(value)) and not hasattr(value, "_value_"):
         for name, field in list(fields_of(value).items()):
-            object.__setattr__(value, name, read_only(field))
+            object.__setattr__(value, name, read_only(field, originals))
     return SetCopy(value) if type(value) is set else value
