@@ -7,7 +7,7 @@ import struct
 
 import world
 from container_images import member
-from test_services import System, unit
+from test_services import System, packaged, unit
 from port_client import Run
 
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
@@ -196,6 +196,16 @@ class ChangeOver(Booted):
         self.assertNotIn("ImportCredential=", self.sh(source))
         self.sh("cd /usr/lib/x86_64-linux-gnu/systemd; mv * libsystemd-shared-259.1-2.so")
         self.assertIn("\nImportCredential=\n", self.sh(source))
+
+    def test_systemd_restarts_after_an_exit_only_a_packages_daemon(self):
+        run = "ExecStart=true"
+        self.begin(*unit("job", run), *unit("own", "Type=forking", run), packaged("plain", run),
+                   packaged("daemon", "Type=notify", run), *unit("once", "Type=oneshot", run),
+                   *unit("decided", "Restart=no", run))
+        said = self.sh("ln -s /usr/lib/eidolon/systemctl /eidolon-generator; "
+                       "/eidolon-generator /a /b /c; cd /c; grep ^Restart= */*")
+        self.assertEqual(dict(re.findall(r"(\w+)\.service.*=(.*)", said)), {
+            "job": "on-abort", "own": "on-abort", "plain": "on-abort", "daemon": "always"})
 
     def boot_slow_systemd(self, *members):
         """Returns a request for a screen, when shells have stopped waiting for systemd."""

@@ -19,6 +19,11 @@ def unit(name, *lines, enabled=False):
     return [member(f"{UNITS}{name}.service", text.encode())] + (wanted if enabled else [])
 
 
+def packaged(name, *lines):
+    (_, text), = unit(name, *lines)
+    return member(f"lib/systemd/system/{name}.service", text)
+
+
 def small_system():
     with tarfile.open(os.path.join(world.BUILD, "small.tar")) as small:
         return [(entry, small.extractfile(entry).read() if entry.isreg() else b"")
@@ -104,10 +109,11 @@ class Services(System):
         self.sh("true")
         self.world.pass_time(is_noticed, "a unit that was given up is named")
 
-    def test_a_daemon_that_ended_starts_again_without_what_it_left(self):
+    def test_a_packages_daemon_that_ended_starts_again_without_what_it_left(self):
         self.begin(member("daemon", b"sleep 1000 & echo $$ >/run/d.pid; wait"),
-                   *unit("d", "Type=forking", "PIDFile=/run/d.pid", "KillMode=mixed",
-                         "ExecStart=sh -c 'setsid sh /daemon &'", enabled=True))
+                   packaged("d", "Type=forking", "PIDFile=/run/d.pid", "KillMode=mixed",
+                            "ExecStart=sh -c 'setsid sh /daemon &'"))
+        self.sh("systemctl start d")
         seen = set()
         for restarts, signal in enumerate(("KILL", "TERM"), 1):
             self.assertEqual(self.show("d", "MainPID"), self.sh("cat /run/d.pid"))
@@ -124,12 +130,31 @@ class Services(System):
 
     def test_whether_it_starts_again_is_the_units_choice(self):
         cases = {"done": ("true", "", "inactive\n0"), "never": ("false", "no", "failed\n0"),
-                 "broken": ("false", "", "failed\n7"), "mild": ("false", "on-abort", "failed\n0"),
+                 "broken": ("false", "", "failed\n0"), "mild": ("false", "on-abort", "failed\n0"),
                  "again": ("sh -c '! mkdir /once'", "on-failure", "inactive\n1")}
         self.begin(*(file for name, (command, policy, _) in cases.items() for file in unit(
             name, f"ExecStart={command}", f"Restart={policy}", enabled=True)))
         for name, (_, _, state) in cases.items():
             self.wait_for(f"systemctl show -P ActiveState,NRestarts {name}", state)
+
+    def test_without_a_restart_line_only_a_crash_repeats_a_job(self):
+        ends = {"exit 1": "failed\n0", "exit 0": "inactive\n0", "kill $$": "inactive\n0",
+                "kill -SEGV $$": "inactive\n1", "kill -KILL $$": "inactive\n1"}
+        starts = {"simple": "sh /job %i", "forking": "sh -c 'sh /job %i &'"}
+        self.begin(member("job", b"test -p /$1 || exit 0; read end </$1; rm /$1; eval $end"),
+                   *(file for kind, start in starts.items() for file in unit(
+                       f"{kind}@", f"Type={kind}", f"ExecStart={start}")))
+        for kind in starts:
+            for number, (end, state) in enumerate(ends.items()):
+                name = f"{kind}@{kind}{number}"
+                self.sh(f"mkfifo /{kind}{number} && systemctl start {name} && "
+                        f"echo '{end}' >/{kind}{number}")
+                self.wait_for(f"systemctl show -P ActiveState,NRestarts {name}", state)
+
+    def test_a_packages_daemon_that_keeps_failing_is_given_up(self):
+        self.begin(packaged("d", "Type=forking", "ExecStart=mkdir /once"))
+        self.sh("systemctl start d")
+        self.wait_for("systemctl show -P ActiveState,NRestarts d", "failed\n8")
 
     def test_a_command_has_its_user_variables_and_folders(self):
         self.begin(member("etc/default/t", b"# none\nFILE='in a file'\n"), *unit(

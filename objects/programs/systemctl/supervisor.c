@@ -21,6 +21,7 @@
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/restart_default.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
@@ -457,8 +458,6 @@ static bool main_ended_as(const char *key)
            exit_status_is_listed(&supervisor.unit, key, supervisor.record.main_status);
 }
 
-/* Without Restart= systemd leaves it alone. Here nobody restarts the machine, so a server that has
- * once started comes back; a plain program that ends well has done its work. */
 static bool starts_again(bool has_ever_started, unsigned quick_failures)
 {
     static const char *const policies[] = {[END_WELL] = "always on-success",
@@ -475,9 +474,9 @@ static bool starts_again(bool has_ever_started, unsigned quick_failures)
         return true;
     if (policy != NULL)
         return text_is_one_of(policy, policies[supervisor.record.end]);
-    if (!has_ever_started || is_type("oneshot") || quick_failures >= QUICK_FAILURES_MAX)
+    if (!has_ever_started || quick_failures >= QUICK_FAILURES_MAX)
         return false;
-    return supervisor.record.end != END_WELL || !is_type("simple exec idle");
+    return text_is_one_of(restart_default(&supervisor.unit), policies[supervisor.record.end]);
 }
 
 static void pause_before_start(unsigned quick_ends)

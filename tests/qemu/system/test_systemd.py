@@ -141,6 +141,14 @@ class Systemd(lab.TestCase):
         self.sh(f"kill -KILL {first}")
         wait_until(lambda: self.nginx() not in (first, "0"), "nginx is back")
 
+    def test_a_job_without_a_restart_line_runs_again_after_a_crash_but_not_after_an_error(self):
+        self.addCleanup(self.sh, "rm /etc/systemd/system/job.service; systemctl reset-failed")
+        self.sh("""echo 'echo ran >>/runs; mkdir /crashed && kill -SEGV $$; exit 1' >/job
+            printf '[Service]\\nExecStart=sh /job\\n' >/etc/systemd/system/job.service
+            systemctl daemon-reload; systemctl start job""")
+        wait_until(lambda: self.sh("systemctl show -P ActiveState job") == "failed", "it fails")
+        self.assertEqual(self.sh("cat /runs"), "ran\nran")
+
     def test_a_failed_service_is_in_status_and_its_output_in_its_log(self):
         self.sh("systemd-run -u bad -p Type=oneshot -p ExecStartPost=false "
                 "sh -c 'printenv MODE; journalctl --sync'; true")

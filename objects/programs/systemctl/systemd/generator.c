@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "objects/programs/systemctl/boot_files.h"
+#include "objects/programs/systemctl/restart_default.h"
 #include "objects/programs/systemctl/unit.h"
 #include "objects/programs/systemctl/variables.h"
 #include "objects/world/services/places.h"
@@ -78,10 +79,10 @@ static const char *restart_lines(const char *directory, const char *name)
     if (unit.load == UNIT_MASKED || strcmp(unit.name, name) != 0 || plans_its_end(&unit) ||
         unit_values(&unit, "ExecStart").count == 0)
         return NULL;
-    const char *type = unit_value(&unit, "Type", "simple");
-    if (text_is_one_of(type, "simple exec idle"))
-        return "Restart=on-failure\nRestartForceExitStatus=SIGHUP SIGINT SIGTERM SIGPIPE";
-    return text_is_one_of(type, "forking notify notify-reload") ? "Restart=always" : NULL;
+    if (!text_is_one_of(unit_type(&unit), "simple exec idle forking notify notify-reload"))
+        return NULL;
+    /* To systemd, a kill for lack of memory is no abort. */
+    return text_of("Restart=%s\nRestartForceExitStatus=SIGKILL", restart_default(&unit));
 }
 
 static void write_restarts(const char *output)
