@@ -55,6 +55,24 @@ class Commands(SshTest):
         there, there_port, _, port = variables["SSH_CONNECTION"].split()
         self.assertEqual((variables["SSH_CLIENT"], port), (f"{there} {there_port} 22", "22"))
 
+    def test_etc_environment_reaches_logins_as_by_pam_env(self):
+        self.addCleanup(self.as_root, "rm /etc/environment")
+        self.as_root("cat >/etc/environment <<'E'\n"
+                     "# V0=no \\\nV1=\"http://a b\"\n  export V2='$x'\nV3=a\\\nb#c\nV4=\nV5 =no\n"
+                     "V6=\"\nLANG=fr\nLC_TIME=fr\nE")
+        for user in "ann", "root":
+            lines = self.ssh("-o", "SetEnv=LANG=de", f"{user}@w", "env").stdout.decode().split("\n")
+            self.assertEqual({line for line in lines if line.startswith(("V", "LANG=", "LC_T"))}, {
+                "V1=http://a b", "V2=$x", "V3=ab", "V4=", "V6=", "LANG=de", "LC_TIME=fr"})
+        self.assertEqual(self.as_root("echo $V1"), "\n")
+
+    def test_an_unusable_etc_environment_is_named_and_locks_nobody_out(self):
+        self.addCleanup(self.as_root, "rm /etc/environment")
+        self.as_root(r"printf 'A=1\n\0' >/etc/environment")
+        result = self.ssh("ann@w", "echo in $A")
+        self.assertEqual(result.stdout, b"in\n")
+        self.assertIn(b"/etc/environment is ignored: it contains a NUL", result.stderr)
+
     def test_the_end_comes_when_nobody_can_write_any_more(self):
         result = self.ssh("ann@w", "(while kill -0 $$; do :; done 2>&-; echo late) & exit 4")
         self.assertEqual((result.stdout, result.returncode), (b"late\n", 4))

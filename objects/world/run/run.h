@@ -39,7 +39,8 @@ struct run_handler {
  *   u USER         run with this user's ids, groups and home; default: root
  *   l              instead of arguments: the user's login shell
  *   c COMMAND      instead of arguments: a command for that shell
- *   p              with l or c, except for root: in a PAM session, if the system has runuser
+ *   p              a login: it gets /etc/environment, and with l or c, except for root, a PAM
+ *                  session if the system has runuser
  *   d DIRECTORY    working directory; default: the home directory, or /
  *   t COLSxROWS    allocate a terminal of this size
  *   n NAME         a variable that names that terminal

@@ -30,11 +30,19 @@ enum { NOT_RUN = 126, NOT_FOUND = 127 }; /* exit statuses of shells */
 enum { OWN_PATH, OWN_LANG, OWN_HOME, OWN_USER, OWN_LOGNAME, OWN_SHELL, OWN_TERMINAL, OWN };
 enum { SHELL_ARGUMENTS = 3, TERMINAL_GROUP = 5 /* tty */ };
 
+enum { OF_SYSTEM, OF_LOGINS, VARIABLE_FILES };
+
+struct variable_file {
+    const char *path, *fault;
+    char *variables; /* from malloc */
+    unsigned count;
+};
+
 struct launch_request {
     const char **arguments, **environment; /* each with NULL at its end, in one piece of memory */
     const char *program;                   /* NULL: none is named */
     const char *dir;
-    char *of_system; /* its variables, from malloc */
+    struct variable_file files[VARIABLE_FILES];
     struct user user;
     bool wants_session;
     char shell_option[3];
@@ -95,6 +103,23 @@ static void set_user(struct launch_request *launch_request, unsigned *count)
     set_own(launch_request, count, OWN_SHELL, "SHELL", launch_request->user.shell);
 }
 
+static unsigned read_file(struct variable_file *file, const char *path)
+{
+    file->path = path;
+    file->variables = environment_read(path, &file->count, &file->fault);
+    return file->count;
+}
+
+static void set_from_file(const char **environment, unsigned *count,
+                          const struct variable_file *file)
+{
+    const char *variable = file->variables;
+    for (unsigned i = 0; i < file->count; i++, variable += strlen(variable) + 1) {
+        if (!outage_is_variable(variable)) /* only services get it, as only they are restarted */
+            set(environment, count, variable);
+    }
+}
+
 /* A login shell knows that it is one by the dash before its name. `command` NULL: it is. */
 static void take_shell(struct launch_request *launch_request, const char *command)
 {
@@ -112,18 +137,21 @@ static void take_shell(struct launch_request *launch_request, const char *comman
 
 /* The user must be set already. False: out of memory, or too large. */
 static bool read_request(const char *text, const char *end, const struct inode *terminal,
-                         struct launch_request *launch_request, const char **fault)
+                         struct launch_request *launch_request)
 {
     char path[32];
     const char *shell = NULL;
-    unsigned words = 0, arguments = 0, variables = 0, of_system;
-    const char *variable = launch_request->of_system = environment_read(&of_system, fault);
+    unsigned words = 0, arguments = 0, variables = 0;
+    unsigned of_files = read_file(&launch_request->files[OF_SYSTEM], SERVICES_ENVIRONMENT);
+    launch_request->wants_session = request_has(text, (size_t)(end - text), 'p');
+    if (launch_request->wants_session)
+        of_files += read_file(&launch_request->files[OF_LOGINS], ENVIRONMENT_OF_LOGINS);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1)
         words++;
     const char **memory =
         words > PORT_WORDS_MAX
             ? NULL
-            : calloc(2 * (size_t)words + of_system + SHELL_ARGUMENTS + OWN + 2, sizeof *memory);
+            : calloc(2 * (size_t)words + of_files + SHELL_ARGUMENTS + OWN + 2, sizeof *memory);
     if (memory == NULL)
         return false;
     launch_request->arguments = memory;
@@ -131,10 +159,8 @@ static bool read_request(const char *text, const char *end, const struct inode *
     set_user(launch_request, &variables);
     set_own(launch_request, &variables, OWN_PATH, "PATH", USUAL_PATH);
     set_own(launch_request, &variables, OWN_LANG, "LANG", USUAL_LANG);
-    for (unsigned i = 0; i < of_system; i++, variable += strlen(variable) + 1) {
-        if (!outage_is_variable(variable)) /* only services get it, as only they are restarted */
-            set(launch_request->environment, &variables, variable);
-    }
+    for (unsigned i = 0; i < VARIABLE_FILES; i++)
+        set_from_file(launch_request->environment, &variables, &launch_request->files[i]);
     if (launch_request->user.id != 0) /* what a system says of a home is not meant for everybody */
         set_user(launch_request, &variables);
     for (const char *at = text; (at = next_text(at, end)) != NULL; at += strlen(at) + 1) {
@@ -144,8 +170,6 @@ static bool read_request(const char *text, const char *end, const struct inode *
             set(launch_request->environment, &variables, at + 1);
         else if (*at == 'd')
             launch_request->dir = at + 1;
-        else if (*at == 'p')
-            launch_request->wants_session = true;
         else if (*at == 'l' || *at == 'c')
             shell = at;
         else if (*at == 'n' && terminal != NULL && inode_path(terminal, path, sizeof path) > 0)
@@ -295,15 +319,19 @@ static int64_t load(struct process *process, const struct launch_request *launch
 }
 
 /* The program starts all the same: the owner needs a shell to repair the file. */
-static void warn_of_environment(const char *fault, char *warning, size_t warning_bytes)
+static void warn_of_environment(const struct variable_file *files, char *warning,
+                                size_t warning_bytes)
 {
     char line[200];
     warning[0] = 0;
-    if (fault == NULL)
-        return;
-    (void)snprintf(line, sizeof line, SERVICES_ENVIRONMENT " is ignored: %s", fault);
-    console_log(line);
-    (void)snprintf(warning, warning_bytes, "eidolon: %s\n", line);
+    for (unsigned i = 0; i < VARIABLE_FILES; i++) {
+        if (files[i].fault == NULL)
+            continue;
+        const size_t used = strlen(warning);
+        (void)snprintf(line, sizeof line, "%s is ignored: %s", files[i].path, files[i].fault);
+        console_log(line);
+        (void)snprintf(warning + used, warning_bytes - used, "eidolon: %s\n", line);
+    }
 }
 
 static void record_login(const struct process *process, const struct launch_request *launch_request,
@@ -322,12 +350,12 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
                           size_t reason_bytes, int *status)
 {
     struct launch_request launch_request = {.program = NULL};
-    const char *user = find_text(text, bytes, 'u'), *fault = NULL;
+    const char *user = find_text(text, bytes, 'u');
     unsigned columns, rows;
     struct inode *terminal =
         request_terminal(text, bytes, &columns, &rows) ? files[0]->inode : NULL;
     bool is_known = user_find(user == NULL ? "root" : user + 1, &launch_request.user);
-    bool is_read = is_known && read_request(text, text + bytes, terminal, &launch_request, &fault);
+    bool is_read = is_known && read_request(text, text + bytes, terminal, &launch_request);
     struct process *process = launch_request.program != NULL ? process_new(NULL, NULL) : NULL;
     int64_t error = !is_known ? -ESRCH : !is_read ? -E2BIG : process == NULL ? -EAGAIN : 0;
     const char *name = launch_request.program != NULL ? launch_request.program : "the program";
@@ -346,7 +374,7 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
         if (files[i] != NULL)
             file_release(files[i]);
     }
-    warn_of_environment(fault, reason, reason_bytes);
+    warn_of_environment(launch_request.files, reason, reason_bytes);
     if (error != 0) {
         const bool is_explained =
             error == -ENOENT && process != NULL &&
@@ -367,6 +395,7 @@ struct process *run_start(const char *text, size_t bytes, struct file *const fil
     for (const char *volatile *at = launch_request.arguments; at != NULL && *at != NULL; at++)
         *at = NULL;
     free(launch_request.arguments);
-    free(launch_request.of_system);
+    for (unsigned i = 0; i < VARIABLE_FILES; i++)
+        free(launch_request.files[i].variables);
     return process;
 }
