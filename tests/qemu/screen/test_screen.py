@@ -225,4 +225,6 @@ class Session(Scenario, TestCase):
         page.click(".vnc button", "Start a new session")
         page.wait_state("open")
         cluster.sh("systemctl stop eidolon-screen@ann")
-        self.assertEqual(cluster.sh("pgrep -u ann || systemctl is-system-running"), "running\n")
+        self.assertEqual(cluster.sh("pgrep -xu ann 'Xtigervnc|lxpanel|openbox' || :"), "")
+        wait_until(lambda: cluster.sh("pgrep -u ann || systemctl is-system-running") == "running\n",
+                   "logind has stopped the user's manager", PROGRAM_S, 1)

@@ -38,7 +38,11 @@ cd "$RUNTIME_DIRECTORY"
 [ "$1" = wait ] || exec python3 /usr/lib/eidolon/screen/server.py
 until [ -S vnc ]; do sleep 0.1; done
 END
-chmod +x session
+cat >login <<'END'
+#!/bin/sh
+[ "$1" = close ] || exec su "$2" -c '/usr/lib/eidolon/screen/session server'
+END
+chmod +x session login
 echo ann >/etc/eidolon/screen-user
 add() {{
     echo $1:x:$2:$2::/home/$1:/bin/sh >>/etc/passwd
