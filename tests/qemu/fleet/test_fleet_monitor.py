@@ -13,10 +13,14 @@ class Monitor(Site):
         metrics = self.done("status", name, "-o", "prometheus")
         return set(re.findall(r'(?m)^eidolon_\w+\{(cluster="\w+",cluster_id="\w+")', metrics))
 
+    def numbers(self, name):
+        return {node["host"]: node["id"] for node in self.status(name)["nodes"]}
+
     def assert_sees(self, name, *machines):
+        """A successor's number depends on whether the leader has missed the old node yet."""
         self.wait_state(name)
-        self.assertEqual([node["host"] for node in self.status(name)["nodes"]],
-                         [host.address for host in machines])
+        self.assertCountEqual(self.numbers(name), [host.address for host in machines])
+        self.assertEqual(self.numbers(name), self.numbers("plant"))
 
     def test_monitor_follows_replaced_hosts_and_new_keys(self):
         a, b, c, d, e = map(self.add_host, "abcde")
@@ -36,7 +40,8 @@ class Monitor(Site):
         self.done("node", "replace", "plant", a.address, d.address)
         self.assert_sees("eyes", d, b, c)
         self.assert_sees("earlier", d, b, c)
-        self.assertIn("node 1 of", self.done("log", "eyes", d.address))
+        self.assertIn(f"node {self.numbers('plant')[d.address]} of",
+                      self.done("log", "eyes", d.address))
 
         (self.place / "plant/ssh/monitor").unlink()  # another administrator does not have it
         self.power_off(b)
