@@ -12,7 +12,7 @@ import compat
 import earlier_releases
 from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, USAGE, Cluster, eidolon
 from processes import Process, wait_for
-from sets import slow
+from sets import release, slow
 from vault import SMALL, VaultCase, files_of
 
 NEW = "--new-repository"
@@ -168,6 +168,7 @@ class BesideOtherCommands(Safety):
         self.back_up_beside(self.cluster(1, system="small"), "resize", "--size", "1G")
         self.assert_resized_world_is_restored()
 
+    @release
     def test_replacement_of_the_first_node(self):
         def keys(directory):
             return [Path(directory, "ssh", name).read_text().split()[at]

@@ -11,7 +11,7 @@ import compat
 import tree_census
 from lab import DEGRADED, EIDOLON, FAILED, OK, ROOT, TestCase, wait_until
 from programs import CORRUPT
-from sets import on_qemu, slow
+from sets import on_qemu, release, slow
 from vault import VaultCase
 
 PLANTED_KERNEL = os.path.join(ROOT, "build", "tests", "linux_planted_kernel.elf")
@@ -211,6 +211,7 @@ class Interrupted(VaultCase):
         self.assertIn("cold-reboot", [each["kind"] for each in status["conditions"]])
         return self.assert_old_world_is_saved(cluster)
 
+    @release
     def test_status_and_backup_know_where_files_and_objects_are(self):
         cluster = self.cluster(nodes=1, system="small")
         cluster.execute("root.things = [1, 2]")
@@ -234,6 +235,7 @@ class Interrupted(VaultCase):
         self.add(cluster)
         cluster.wait_ok()
 
+    @release
     def test_recover_keeps_the_restore_point_that_has_the_files(self):
         cluster = self.cluster(nodes=3, system="small")
         cluster.command("shell", "--", "sh", "-c", "echo precious >/ledger")
@@ -301,7 +303,7 @@ class Interrupted(VaultCase):
         cluster.wait_equal_digests()
 
 
-@slow
+@release
 @compat.needs_compat
 class EarlierRelease(TestCase):
     def test_crashed_world_of_0_8_5_is_upgraded_read_and_rebooted(self):

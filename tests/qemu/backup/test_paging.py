@@ -6,7 +6,7 @@ import re
 import faults
 import large_files
 from lab import DEGRADED, OK, Cluster, TestCase, eidolon, wait_until
-from sets import slow
+from sets import release, slow
 
 SIZES = {"size": "320M", "memory": 163}
 STORE_OFFSET = 129 << 20  # on disks of 512 MiB or more (docs/formats.md)
@@ -88,7 +88,7 @@ class LargerThanMemory(PagingCase):
         large_files.verify(cluster, "/more", 16)
 
 
-@slow
+@release
 class Damage(PagingCase):
     """The disks of a clone are equal and dense, so a test knows where a file's pages are."""
 

@@ -11,7 +11,7 @@ import programs
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from processes import Process, wait_for
 from scenario import CATCH_UP_S
-from sets import slow
+from sets import release, slow
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 BATCH_MAGIC = b"EIDNBLOG"
@@ -83,6 +83,7 @@ class Recover(TestCase):
             self.lost.start_node(host)
             self.lost.wait_ok()
 
+    @release
     def test_named_source_wins_against_a_working_majority(self):
         self.write_through(3, "root.side = 'chosen'")
         self.lost.kill(3)
@@ -119,6 +120,7 @@ class Recover(TestCase):
         self.recover(OK, options=("--yes", "--drop-restore-points"))
         self.assertEqual(self.points(), {})
 
+    @release
     def test_nodes_from_before_two_recoveries_are_suspended(self):
         self.lost.stop()
         directory, saved = self.lost.directory, self.folder()
@@ -186,6 +188,7 @@ class Recover(TestCase):
         epoch = self.lost.node(self.lost.wait_host())["worlds"][0]["epoch"]
         wait_until(lambda: self.lost.node(node)["worlds"][0]["epoch"] >= epoch, "it has caught up")
 
+    @release
     def test_log_is_damaged_and_the_last_checkpoint_counts(self):
         epoch = self.lost.node(2)["worlds"][0]["epoch"]
         keep = ("node", "manage", 2, f"keep-checkpoint {epoch}")
@@ -202,7 +205,7 @@ class Recover(TestCase):
         self.lost.wait_ok()
 
 
-@slow
+@release
 class LeaderLeftAlone(TestCase):
     def test_recover_waits_until_the_survivor_has_noticed(self):
         lost = self.cluster(nodes=3, system="small", heartbeat=100, election_timeout=3000)
@@ -215,7 +218,7 @@ class LeaderLeftAlone(TestCase):
         lost.wait_ok()
 
 
-@slow
+@release
 class TwoOfFive(TestCase):
     def test_the_one_that_knows_most_goes_on(self):
         cluster = self.cluster(nodes=5, **SMALL)

@@ -155,8 +155,8 @@ class MixedFaults(unittest.TestCase):
 
 @slow
 class Sample(MixedFaults):
-    def test_15_faults(self):
-        self.survive(15)
+    def test_6_faults(self):
+        self.survive(6)
 
 
 @release

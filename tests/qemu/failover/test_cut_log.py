@@ -6,7 +6,7 @@ import struct
 
 from lab import DEGRADED, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from node_disk import BLOCK, path_of
-from sets import slow
+from sets import release, slow
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 LOG_BLOCKS = range(256, 256 + 8192)
@@ -84,6 +84,7 @@ class CutLog(TestCase):
         cluster.wait_ok()
         self.assertEqual(self.orders(cluster), "first paid")
 
+    @release
     def test_recover_names_the_loss_if_no_disk_can_repair_it(self):
         cluster, leader, _, _ = self.cut_one_of_three()
         cluster.lose_disk(leader)

@@ -5,13 +5,13 @@ import threading
 
 from distance import far_away
 from lab import TestCase, wait_until
-from sets import slow
+from sets import release
 
 ROUND_TRIP_S = 0.06
 PORT = 9000
 
 
-@slow
+@release
 class Distance(TestCase):
     def test_far_node_joins_and_takes_the_world_under_load(self):
         cluster = self.cluster(3, system="small")

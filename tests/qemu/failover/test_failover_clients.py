@@ -17,7 +17,7 @@ import programs
 from clients import CounterClient
 from lab import DEADLINE_S, NO_QUORUM, wait_until
 from scenario import Scenario
-from sets import on_qemu, slow
+from sets import on_qemu, release
 
 OBSERVED_S = 3  # how long a test looks at something that must not happen
 FLOOD_PORT = 8003
@@ -178,7 +178,7 @@ class Failover(Scenario):
         self.assert_served()
 
 
-@slow
+@release
 @on_qemu
 class FailoverOnQemu(Failover):
     """Each invariant also holds with the kernel's own drivers and traps."""

@@ -10,7 +10,7 @@ import programs
 from clients import CounterClient
 from lab import DEADLINE_S, wait_until
 from scenario import Scenario, WatchedCluster
-from sets import slow
+from sets import release, slow
 from wire import Tap, capture_frames, ip_frame, segment_of, tcp_frame, udp_frame
 
 PEER_PORTS = [7401, 7402]
@@ -126,6 +126,7 @@ class Garbage(Scenario):
         self.assert_nothing_stopped(self.cluster.nodes)
         self.assertEqual(self.cluster.evaluate("6 * 7"), 42)
 
+    @release
     def test_garbage_on_management_port_is_answered_by_errors(self):
         """VERIFY: random bytes and overlong lines on the second serial line."""
         for node in self.cluster.nodes:

@@ -4,7 +4,7 @@ import programs
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
-from sets import slow
+from sets import release, slow
 from throttle import LAGGING, NOTHING, SLOW, WELL, ThrottledCluster
 
 
@@ -69,6 +69,7 @@ class HalfDead(Scenario):
         self.throttle(node, WELL)
         self.cluster.wait_ok()
 
+    @release
     def test_half_dead_follower_does_no_harm_and_is_named(self):
         client = self.client()
         host = self.cluster.wait_host()

@@ -8,7 +8,7 @@ import programs
 from clients import CounterClient
 from lab import wait_until
 from scenario import Scenario
-from sets import slow
+from sets import release, slow
 
 BALLAST_MIB = 6       # so that a catch-up has something to carry
 REFILLS_MAX = 20      # of the ballast, until it has filled the log so far that it is cut
@@ -108,6 +108,7 @@ class LostDisk(Scenario):
         self.cluster.kill(other)
         self.assert_all_there()
 
+    @release
     def test_lost_disk_of_standby_it_becomes_voter_then_host_dies(self):
         """DURABLE, NO-AMNESIA: two of three are enough, one of them the node with the new disk."""
         host = self.cluster.wait_host()
@@ -123,6 +124,7 @@ class LostDisk(Scenario):
         self.cluster.kill(self.cluster.wait_host())
         self.assert_all_there()
 
+    @release
     def test_lost_disk_host_moves_during_catch_up_all_is_there(self):
         """DURABLE: a planned takeover while another node catches up."""
         host = self.cluster.wait_host()
@@ -147,6 +149,7 @@ class LostDisk(Scenario):
         self.assert_is_voter_again(blank, incarnation)
         self.assert_all_there()
 
+    @release
     def test_catch_up_of_node_left_behind_host_dies_meanwhile_world_goes_on(self):
         """DURABLE: a node that kept its disk and missed more than the log holds votes while it catches up."""
         host = self.cluster.wait_host()

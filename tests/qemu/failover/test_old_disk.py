@@ -6,7 +6,7 @@ import subprocess
 
 from lab import DEGRADED, FAILED, NO_QUORUM, OK, TestCase, wait_until
 from node_disk import path_of
-from sets import slow
+from sets import release, slow
 
 SMALL = {"world_memory": 32, "memory": 192, "disk": 128}
 
@@ -67,6 +67,7 @@ class OldDisk(TestCase):
         cluster.wait_ok()
         self.assertEqual(self.orders(cluster), "first second")
 
+    @release
     def test_recover_passes_over_a_copy_that_has_a_later_term(self):
         cluster = self.begin(1)
         self.take_copy(cluster, 1)
@@ -85,6 +86,7 @@ class OldDisk(TestCase):
         cluster.wait_ok()
         self.assertEqual(self.orders(cluster), "first second")
 
+    @release
     def test_stale_node_keeps_its_disk_and_its_silence_without_a_majority(self):
         cluster = self.begin(3)
         leader = cluster.wait_host()

@@ -18,7 +18,7 @@ from clients import CounterClient
 from lab import RESULTS, wait_until
 from recording import RecordedCluster, part_of_disk
 from scenario import Scenario
-from sets import on_qemu, slow
+from sets import on_qemu, release, slow
 
 CUTS = int(os.environ.get("EIDOLON_POWER_CUTS", "5"))
 CUTS_OF_A_RECORDING = 10
@@ -142,6 +142,7 @@ class PowerCut(Scenario):
             raise
         return fates
 
+    @release
     def test_power_cut_of_a_node_it_returns_as_itself(self):
         """DURABLE, NO-AMNESIA: the power of the host, of a standby fails while the others go on, and once more while it boots. The node
         returns with its votes and its log, no client notices, and all hold the same."""

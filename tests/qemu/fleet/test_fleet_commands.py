@@ -69,6 +69,7 @@ class OnlyNodeTwo(LocalCase):
         self.write("new")
         self.assertEqual(self.roles(), {2: ("voter", True)})
 
+    @release
     def test_disks_are_read_with_the_rotated_keys(self):
         self.do("history", "keep", "kept")
         self.do("shell", "--", "rm", "/root/new")
@@ -123,7 +124,7 @@ class OnlyNodeTwo(LocalCase):
         self.assertFalse(self.directory.exists())
 
 
-@slow
+@release
 class WithSpare(LocalCase):
     def test_three_voters_and_a_spare_without_node_one(self):
         self.begin()

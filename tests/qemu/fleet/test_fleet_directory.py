@@ -4,12 +4,12 @@ import shutil
 
 import host_site
 from lab import DEGRADED, FAILED, NOT_FOUND
-from sets import slow
+from sets import release
 
 PASSPHRASE = "--passphrase-file", "passphrase"
 
 
-@slow
+@release
 class ReplacedHosts(host_site.Site):
     def assertIsCurrent(self, name):
         self.wait_state(name)

@@ -9,7 +9,7 @@ import hosts
 import lab
 from host_site import Site
 from lab import FAILED, OK
-from sets import slow
+from sets import release, slow
 
 
 @slow
@@ -69,6 +69,7 @@ class Hosts(Site):
                         "the background process of a deleted copy ends")
         self.assert_hosts(d)
 
+    @release
     def test_two_dead_hosts_are_replaced_after_recover(self):
         a, b, c, d, e = map(self.add_host, "abcde")
         self.begin(a, b, c)
@@ -103,6 +104,7 @@ class Hosts(Site):
         cluster.start()
         return cluster.command("shell", "--", "cat", "/ledger")
 
+    @release
     def test_root_on_the_host_starts_and_backs_up_without_the_directory(self):
         a = self.add_host("a")
         self.begin(a)
@@ -133,6 +135,7 @@ class Hosts(Site):
                         "eidolon backup")
         self.assertEqual(self.back_up_on(c, lab.DEGRADED, "saved"), "precious\n")
 
+    @release
     def test_renamed_host_is_replaced_and_comes_back_as_a_spare(self):
         a, b = map(self.add_host, "ab")
         self.begin(a)
@@ -150,6 +153,7 @@ class Hosts(Site):
         self.assertExit(self.eidolon("node", "replace", "plant", a.address), OK, "with a new key")
         self.assert_hosts(a, b)
 
+    @release
     def test_old_host_stays_out_after_deploy_to_a_blank_one(self):
         a, b, c, d = map(self.add_host, "abcd")
         shared = self.network.address()

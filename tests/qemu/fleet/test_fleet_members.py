@@ -9,7 +9,7 @@ import lab
 from host_site import ECHO_PORT
 from lab import FAILED, NOT_FOUND, OK, USAGE
 from scenario import covers
-from sets import slow
+from sets import release, slow
 
 
 class Local(lab.TestCase):
@@ -80,6 +80,7 @@ class Brief(Local):
 
 @slow
 class Interrupted(Local):
+    @release
     def test_one_three_five_one_with_killed_commands_and_a_killed_leader(self):
         self.kill_at("node 3 joins", "add", "--count", 2)
         self.assertExit(self.plant.try_command("node", "add", "--spare"), FAILED, "unfinished")
@@ -113,6 +114,7 @@ class Interrupted(Local):
         self.plant.try_command("node", "start", node)  # unless the command has
         lab.wait_until(lambda: self.plant.node(node)["state"] == "up", "the new node is up")
 
+    @release
     def test_unfinished_replacement_is_continued_only_while_the_new_node_is_healthy(self):
         self.plant.command("node", "add", "--spare")
         self.leave_replacement_unfinished(2)

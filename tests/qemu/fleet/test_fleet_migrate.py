@@ -7,7 +7,7 @@ from unittest import mock
 import host_site
 from lab import FAILED, NOT_FOUND, OK, USAGE
 from scenario import covers
-from sets import slow
+from sets import release, slow
 
 # Kills the command after any rename(2) while the file $KILL_IF exists.
 KILLER = """
@@ -85,6 +85,7 @@ class Migration(host_site.Site):
         self.assertExit(self.eidolon("migrate", "c", "--delete-old"), NOT_FOUND)
         self.done("destroy", "c")
 
+    @release
     def test_a_cluster_with_a_roster_and_rotated_keys_migrates_and_can_go_back(self):
         self.start_local("a")
         self.done("node", "add", "c", "--count", 2)

@@ -4,7 +4,7 @@ import re
 
 from host_site import Site
 from lab import OK
-from sets import slow
+from sets import release, slow
 
 
 @slow
@@ -22,6 +22,7 @@ class Monitor(Site):
         self.assertCountEqual(self.numbers(name), [host.address for host in machines])
         self.assertEqual(self.numbers(name), self.numbers("plant"))
 
+    @release
     def test_monitor_follows_replaced_hosts_and_new_keys(self):
         a, b, c, d, e = map(self.add_host, "abcde")
         self.create("plant", [a, b, c])

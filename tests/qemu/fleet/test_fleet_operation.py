@@ -82,6 +82,7 @@ class Local(test_fleet_members.Local):
         self.assertEqual(self.memory_of(1), 448)
         self.assert_nodes([1])
 
+    @release
     def test_timers_change_in_both_directions_under_a_connection(self):
         def change(*options):
             return lab.eidolon("network", "set", self.directory, *options)
@@ -118,6 +119,7 @@ class TwoDirectories(host_site.Site):
     def on_hosts(self, name):
         return [next(self.files(host).glob(f"var/eidolon/*/{name}")) for host in self.hosts]
 
+    @release
     def test_killed_resize_is_seen_and_finished_from_the_other_one(self):
         self.deploy("abc")
         self.serve_echo("plant")

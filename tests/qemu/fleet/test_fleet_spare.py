@@ -3,7 +3,7 @@
 import lab
 from host_site import ECHO_PORT
 from lab import FAILED, wait_until
-from sets import slow
+from sets import release, slow
 
 PREFERRED_DEADLINE_S = 120  # the node must have been ready for 30 s
 
@@ -48,6 +48,7 @@ class Spare(lab.TestCase):
         self.plant.wait_equal_digests()
         self.assert_echo()
 
+    @release
     def test_world_leaves_an_avoided_node_and_goes_to_a_preferred_one_unless_moved(self):
         avoided = self.plant.wait_host()
         self.plant.command("node", "set", avoided, "--lead", "avoid")

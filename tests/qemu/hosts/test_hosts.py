@@ -175,6 +175,7 @@ class HostsDie(Hosts):
         terminal.expect(r"301\r\n>>> ")
         cut.push_cable()
 
+    @release
     def test_host_is_lost_for_good_another_one_takes_its_place(self):
         """NO-AMNESIA: the new host has an old copy of the bundle, with a first disk in it."""
         copy = os.path.join(self.place, "copy.node")
@@ -230,7 +231,7 @@ class OwnHardwareOnly(Hosts):
             return file.read()
 
 
-@slow
+@release
 class Backup(Hosts):
     def test_world_is_saved_over_the_network_and_goes_on_on_one_machine(self):
         self.wait_state("ok")

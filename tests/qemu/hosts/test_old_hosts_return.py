@@ -5,7 +5,7 @@ import shutil
 import lab
 from host_site import Site
 from lab import DEGRADED, FAILED, OK, wait_until
-from sets import slow
+from sets import release, slow
 
 STORY = "cat /story"
 
@@ -81,6 +81,7 @@ class OldHosts(Site):
         self.wait_state("plant")
         self.assertEqual(self.shell("plant", STORY), "before\nafter\n")
 
+    @release
     def test_a_host_that_is_rolled_back_to_a_sole_voter_is_suspended(self):
         a, b, c = map(self.add_host, "abc")
         self.create("plant", (a,))

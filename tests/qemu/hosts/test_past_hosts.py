@@ -3,7 +3,7 @@
 import lab
 import test_hosts
 from programs import CORRUPT
-from sets import slow
+from sets import release, slow
 
 
 @slow
@@ -28,7 +28,7 @@ class HistoryOnHosts(test_hosts.Hosts):
         self.assertEqual(self.command("exec", "DIR", "print(root.day)"), "monday\n")
 
 
-@slow
+@release
 class ColdRebootOnHosts(test_hosts.Hosts):
     command = HistoryOnHosts.command
 

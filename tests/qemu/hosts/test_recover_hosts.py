@@ -9,7 +9,7 @@ import lab
 import programs
 from lab import EIDOLON, wait_until
 from processes import wait_for
-from sets import slow
+from sets import release, slow
 from test_hosts_command import OnHosts
 
 SMALL = ("--world-memory", "32", "--memory", "192", "--disk", "128")
@@ -126,6 +126,7 @@ class MostHostsAreLost(OnHosts):
         self.hosts[2].die()
         wait_until(lambda: self.ask("len(root.kept)") == "1000", "the other two have all")
 
+    @release
     def test_new_machines_stand_there_already_and_the_survivor_dies_amid_it(self):
         self.burn(0, 2)
         self.replace(0)

@@ -121,6 +121,7 @@ class LocalSample(Trials, Operator):
         random.seed(1)
         self.begin(1)
 
+    @release
     def test_cold_reboot_stopped_and_killed_with_an_empty_world(self):
         self.assertTrue(self.stop_at("world reboot --cold", ["suspend", "reset", "moments drop"]))
         self.assertTrue(self.kill_at("world reboot --cold", "reset"))
@@ -132,6 +133,7 @@ class LocalSample(Trials, Operator):
         self.assertTrue(self.kill_at("resize", "boot.conf"))
         self.assert_backups_restore()
 
+    @release
     def test_changes_of_the_roster_killed(self):
         self.assertTrue(self.kill_at("node replace", "fork"))
         self.assertTrue(self.kill_at("keys rotate --nodes", "leave", self.fail_power))
@@ -146,6 +148,7 @@ class HostsSample(Trials, HostsOperator):
         random.seed(1)
         self.begin(3)
 
+    @release
     def test_rolling_restart_killed_and_a_host_lost(self):
         self.assertTrue(self.kill_at("vlan", "agent leave"))
         self.lose_hosts([1])

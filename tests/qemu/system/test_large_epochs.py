@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from lab import DEADLINE_S, EIDOLON, ROOT, TestCase
-from sets import slow
+from sets import release, slow
 from transfers import counters
 
 SCATTER = Path(ROOT, "build", "tests", "linux-alone", "scatter")
@@ -40,6 +40,7 @@ class LargeEpochs(TestCase):
         self.request(500 * PAGES)
         self.assertLess(counters(cluster, 1)["world_write_faults"] - before, 50 * PAGES)
 
+    @release
     def test_followers_have_the_whole_image_of_a_leader_with_hot_pages(self):
         cluster = self.start()
         for _ in range(2):

@@ -82,6 +82,7 @@ class PythonLoss(TestCase):
         cluster.execute("root['/etc'].setting['link'] = socket.socket()")
         check_objects_come_back(self, cluster, EXHAUST, "by signal")
 
+    @release
     def test_a_crash_loop_keeps_the_first_point_and_no_name_is_overwritten(self):
         cluster = self.start()
         cluster.execute("class Bad:\n  def __reduce__(self): return int, ('x',)\nroot.bad = Bad()")
