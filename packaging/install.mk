@@ -11,6 +11,7 @@
 #   lib/eidolon/relay              what `object grant` and `object link` send into a world
 #   lib/eidolon/demo/              `eidolon demo`
 #   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
+#   lib/python3*/*-packages/eidolon/   the Python package, for tests and type checks
 #   share/man, share/bash-completion, share/zsh     the first is made of `eidolon help`
 #   share/doc/eidolon/             manual, examples, licences, and how our QEMU is built
 
@@ -18,6 +19,10 @@
 PREFIX ?=
 ZSH_FUNCTIONS ?= share/zsh/site-functions
 prefix = $(DESTDIR)$(or $(PREFIX),/usr/local)
+# Where the system's Python looks below PREFIX; if nowhere, it needs PYTHONPATH.
+PYTHON_PACKAGES ?= $(shell /usr/bin/python3 -c 'import site, sys; top = sys.argv[1].rstrip("/") + "/"; \
+	print(next((one[len(top):] for one in (*site.getsitepackages(), site.getusersitepackages()) \
+	if one.startswith(top + "lib")), "lib/python3/dist-packages"))' "$(or $(PREFIX),/usr/local)")
 
 release := $(subst $(space),.,$(strip $(shell sed -n 's/^#define RELEASE_M[AI][JN]OR //p; s/^#define RELEASE_PATCH //p' include/release.h)))
 manual_page := $(build)/packaging/eidolon.1
@@ -63,6 +68,7 @@ install: $(completions)
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
 	$(quiet)install -m 644 $(build)/packaging/completion.zsh "$(prefix)/$(ZSH_FUNCTIONS)/_eidolon"
 	$(quiet)install -m 644 $(build)/packaging/copyright "$(prefix)/share/doc/eidolon"
+	$(quiet)packaging/python "$(prefix)/$(PYTHON_PACKAGES)" $(release)
 	$(quiet)packaging/manual "$(prefix)/share/doc/eidolon" "$(DESTDIR)"
 
 # By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
@@ -71,6 +77,7 @@ uninstall:
 	rm -f $(foreach file,$(notdir $(demo_files)),"$(prefix)/lib/eidolon/demo/$(file)")
 	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
 	rm -f $(foreach file,$(libeidolon_files),"$(prefix)/$(file)")
+	packaging/python "$(prefix)/$(PYTHON_PACKAGES)"
 	rm -rf "$(prefix)/share/doc/eidolon"
 	$(quiet)for directory in "$(prefix)"/lib/eidolon{/demo/__pycache__,/demo,}; do \
 		[ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \

@@ -12,13 +12,19 @@ import _world
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from datetime import datetime
+    from typing import Any, TypeVar
+
+    from eidolon._sessions.alarms import Alarm  # as it is installed on a workstation
+
+    _Class = TypeVar("_Class", bound=type)
 
 _STATUS = _struct.Struct("<2I3Q20I")  # struct abi_status
 _MOMENT = _struct.Struct("<2Q16s32s")  # struct abi_moment
 _MOVE_MS = _END_MS = 10_000
 _END_STEP_S = 0.01
 _OF_RPC = ("CallError", "Lost", "connect", "grant", "revoke", "root", "serve", "token")  # on demand
+_CLASSES = {"Alarm": "alarms", "Directory": "tree"}  # with their modules
 
 
 def _fact(which: int) -> int:
@@ -55,6 +61,8 @@ def __getattr__(name: str) -> Any:
         return _text(_world.RELEASE)
     if name == "root" and in_session:
         return _sessions_part("tree").root
+    if name in _CLASSES:
+        return getattr(_sessions_part("imports").own_part(_CLASSES[name]), name)
     if name not in _OF_RPC:
         raise AttributeError(f"module 'eidolon' has no attribute {name!r}")
     return getattr(__import__("_rpc.api").api, name)
@@ -175,19 +183,19 @@ def _alarms() -> Any:
     return _sessions_part("imports").own_part("alarms")
 
 
-def call_at(when: object, target: object, /, *arguments: object) -> Any:
+def call_at(when: float | datetime, target: object, /, *arguments: object) -> Alarm:
     """call_at(when, object, "method", *arguments) or call_at(when, function, *arguments).
 
     Call it once, at a datetime or at that time.time(). Returns an Alarm, which can be cancelled."""
     return _alarms().call_at(when, target, *arguments)
 
 
-def alarms(object: Any = None) -> Any:
+def alarms(object: Any = None) -> list[Alarm]:
     """The pending alarms, of one object or of all, in the order in which they will fire."""
     return _alarms().alarms(object)
 
 
-def update(cls: type) -> type:
+def update(cls: _Class) -> _Class:
     """Move all instances of earlier classes with this module and name to `cls`, and return it.
 
     `cls.__upgrade__(self)`, if defined, converts each. If that raises, no instance changes."""

@@ -105,6 +105,12 @@ class TestPackage(lab.TestCase):
         exported = run("nm", "-gj", "--defined-only", f"{self.prefix}/lib/libeidolon.a").split()
         self.assertEqual([name for name in exported if not name.startswith("eidolon")], [])
 
+    def test_the_installed_example_passes_its_tests_with_the_installed_python_package(self):
+        output = run("/usr/bin/python3", "-B", "-m", "pytest", "-pno:cacheprovider",
+                     f"{self.prefix}/share/doc/eidolon/examples/booking",
+                     PYTHONPATH=f"{self.prefix}/lib/python3/dist-packages")
+        self.assertIn("3 passed", output)
+
     def test_node_runs_on_our_qemu_although_the_distributions_is_beside_the_command(self):
         beside = os.path.join(self.prefix, "bin", "qemu-system-x86_64")
         os.symlink(shutil.which("qemu-system-x86_64"), beside)
