@@ -143,16 +143,51 @@ static void list_volumes(char *const *words)
     }
 }
 
-/* `down --volumes` and `import` rename a volume before they remove its files. */
+struct reading {
+    uint64_t sum; /* FNV-1a */
+    FILE *output; /* NULL: none */
+};
+
+static ssize_t add_to_reading(void *context, const char *data, size_t bytes)
+{
+    struct reading *reading = context;
+    uint64_t sum = reading->sum;
+    for (size_t at = 0; at < bytes; at++)
+        sum = (sum ^ (uint8_t)data[at]) * 0x100000001b3u;
+    reading->sum = sum;
+    return reading->output == NULL || fwrite(data, 1, bytes, reading->output) == bytes
+               ? (ssize_t)bytes
+               : -1;
+}
+
+/* Packs the tree to `output`, if there is one, and returns the checksum of that stream. */
+static uint64_t read_tree(const char *path, FILE *output)
+{
+    struct reading reading = {0xcbf29ce484222325u, output};
+    FILE *file = fopencookie(&reading, "w", (cookie_io_functions_t){.write = add_to_reading});
+    must(file == NULL ? -1 : 0, "read %s", path);
+    open_stream(file);
+    check(stream_pack(&stream, &(struct pack_source){.path = path}));
+    must(fclose(file), "send %s", path);
+    return reading.sum;
+}
+
+/* An archive must show one instant, so a second reading must equal it: times do not show writes to
+ * a mapping. `down --volumes` and `import` rename a volume before they remove its files. */
 static void export_volume(char *const *words)
 {
     struct stat before, after;
     const char *path = text_of(CONTAINER_STORE "/%s", words[0]);
     must(fstat(must(open(path, O_PATH | O_CLOEXEC), "open %s", path), &before), "read %s", path);
-    open_stream(stdout);
-    check(stream_pack(&stream, &(struct pack_source){.path = path}));
+    const uint64_t sent = read_tree(path, stdout);
+    stream.notice_count = STREAM_NOTICES_MAX + 1; /* they have been printed */
+    const uint64_t present = read_tree(path, NULL);
     if (stat(path, &after) != 0 || after.st_ino != before.st_ino)
         die("the volume was deleted or replaced while it was read");
+    if (present != sent)
+        die("the volume changed while it was read, so its archive would mix old and new data; stop "
+            "the services that write to it, and export it again");
+    stream.file = stdout;
     check(stream_write_end(&stream));
 }
 

@@ -84,7 +84,7 @@ class Data(lab.TestCase):
         self.assertCountEqual(self.early.split(), [b"db", b"spare", b"./photos"])
         self.assertEqual(self.sh("web", "stat -c '%u %a' /db; ls /photos; stat -c %h /photos/b"),
                          ["999", "700", "a", "b", "2"])
-        exported = self.compose("volume", "export", "db", says="web is running").stdout
+        exported = self.compose("volume", "export", "db").stdout
         self.assertEqual(facts(exported), facts(DATABASE))
         self.compose("volume", "export", "web:/photos", "photos.tar")
         self.assertCountEqual([entry[0] for entry in
@@ -99,6 +99,19 @@ class Data(lab.TestCase):
                               [("volume", "web:/db"), ("bind", "web:/photos"),
                                ("bind", "web:/settings"), ("anonymous", "web:/unnamed")])
         self.assertRegex(self.compose("volumes").stdout, rb"\ndb +volume +yes +web:/db\n")
+
+    def test_export_of_a_volume_that_changes_meanwhile_fails_and_has_no_end_mark(self):
+        self.sh("web", "truncate -s 32M /unnamed/large")
+        self.addCleanup(self.sh, "web", "rm -f /unnamed/large /run.time")
+        with self.begin("volume", "export", "web:/unnamed") as export:
+            begun = export.stdout.read(1 << 16)  # the rest cannot fit into the buffers
+            self.sh("web", "cd /unnamed; touch -r large /run.time; echo changed | dd of=large "
+                           "conv=notrunc; touch -r /run.time large")
+            archive, errors = begun + export.stdout.read(), export.stderr.read()
+        self.assertEqual(export.returncode, FAILED)
+        self.assertIn(b"changed while it was read", errors)
+        self.compose("volume", "import", "spare", "--restart", "--replace", data=archive,
+                     code=FAILED, says="cannot read the tar archive")
 
     def test_an_import_is_all_or_nothing_and_replaces_only_on_request(self):
         new, before = tar(member("new", b"x")), self.sh("other", "ls /spare")

@@ -159,11 +159,6 @@ static enum outcome export_volume(struct compose *compose, const char *name, con
         TRY(data_resolve(compose->cluster, file, path));
         TRY(output_check(path));
     }
-    if (!member_is(entry, "user", "")) {
-        progress("%s is running, and may change the files while they are read; stop it first for a "
-                 "consistent archive",
-                 member_text(entry, "user"));
-    }
     const enum outcome outcome = write_archive(compose, entry, path);
     json_decref(catalog);
     return outcome;
