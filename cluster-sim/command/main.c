@@ -60,7 +60,9 @@ static enum outcome do_command(const struct command *command, int count, char **
     if (command->subcommands != NULL) {
         return compose_dispatch(&arguments, help_print_topic);
     }
-    if (command->alone != NULL && (command->with == NULL || arguments.word_count == 0)) {
+    if (command->is_alone != NULL
+            ? command->is_alone(&arguments)
+            : command->alone != NULL && (command->with == NULL || arguments.word_count == 0)) {
         return command->alone(&arguments);
     }
     if (command->deadline != NULL) {

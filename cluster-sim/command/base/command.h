@@ -39,7 +39,9 @@ struct command {
     enum { REFRESH_NEVER, REFRESH_HOSTS, REFRESH_ALWAYS } refresh;
 
     /* The handler: one of these is set. All but the first get the cluster that DIR names; `node` is
-     * the argument NODE. A command whose DIR is optional sets the first two. */
+     * the argument NODE. A command whose DIR is optional sets the first two. So does one
+     * whose DIR may be something else, which `is_alone` then recognizes. */
+    bool (*is_alone)(const struct arguments *arguments);
     enum outcome (*alone)(const struct arguments *arguments);
     enum outcome (*with)(struct cluster *cluster, const struct arguments *arguments);
     enum outcome (*on_node)(struct cluster *cluster, unsigned node);

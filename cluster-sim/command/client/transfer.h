@@ -19,6 +19,17 @@ MUST_CHECK enum outcome transfer_get(struct cluster *cluster, const struct argum
 MUST_CHECK enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point,
                                             const char *object, const char *path);
 
+/* The same from the memory of a backup. */
+struct stored_memory;
+MUST_CHECK enum outcome transfer_get_from_backup(const struct stored_memory *memory,
+                                                 const char *object, const char *path);
+
+/* Choose the destination, as cp does: the user's `path`; the object's name in it if that is a
+ * directory or ends with '/'; or its name in the working directory if `path` is NULL. `cluster`
+ * NULL: none was entered, and the world is a Linux world. USAGE: reported. */
+MUST_CHECK enum outcome transfer_choose_path(const struct cluster *cluster, const char *object,
+                                             const char *path, char chosen[PATH_MAX]);
+
 #define TRANSFER_BAD_PATH \
     "a name has more than 255 bytes, the path is too long, or links form a loop"
 

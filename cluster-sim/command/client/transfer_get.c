@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/replacement.h"
@@ -214,12 +215,11 @@ static enum outcome take_directory(struct getting *getting, const char *object, 
     return outcome;
 }
 
-/* Choose the destination, as cp does: PATH; the object's name in PATH if that is a directory or
- * ends with '/'; or its name in the working directory if there is no PATH. */
-static enum outcome choose_path(const struct cluster *cluster, const char *object, const char *path,
-                                char chosen[PATH_MAX])
+enum outcome transfer_choose_path(const struct cluster *cluster, const char *object,
+                                  const char *path, char chosen[PATH_MAX])
 {
     char name[REMOTE_NAME_BYTES_MAX + 1], resolved[PATH_MAX];
+    static struct cluster none = {.world_program = BOOT_WORLD_LINUX};
     struct stat facts;
     const char *last = strrchr(object, '/');
     last = last == NULL ? object : last + 1;
@@ -231,6 +231,11 @@ static enum outcome choose_path(const struct cluster *cluster, const char *objec
         return outcome_fail(OUTCOME_USAGE,
                             "PATH is empty; for the current directory, leave it out");
     }
+    if (cluster == NULL && getcwd(none.caller, sizeof none.caller) == NULL) {
+        return outcome_fail(OUTCOME_FAILED, "the current directory is unusable: %s",
+                            strerror(errno));
+    }
+    cluster = cluster == NULL ? &none : cluster;
     bool fits = remote_name_here(cluster, *last == 0 ? "root" : last, name, sizeof name) &&
                 cluster_resolve(cluster, path == NULL ? "." : path, resolved);
     if (!fits) {
@@ -289,7 +294,7 @@ enum outcome transfer_get(struct cluster *cluster, const struct arguments *argum
     static struct remote remote;
     char object[REMOTE_NAME_BYTES_MAX] = "", path[PATH_MAX];
     TRY(transfer_name(arguments_word(arguments, 1), object));
-    TRY(choose_path(cluster, object, arguments_word(arguments, 2), path));
+    TRY(transfer_choose_path(cluster, object, arguments_word(arguments, 2), path));
     if (point != 0) {
         return transfer_get_stored(cluster, point, object, path);
     }

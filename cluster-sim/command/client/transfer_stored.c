@@ -1,4 +1,4 @@
-/* `get` from the nodes' disks. It copies what the world's file server would send. */
+/* `get` from the nodes' disks, or a backup. It copies what the world's file server would send. */
 #include "cluster-sim/command/client/transfer.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@
 
 struct getting {
     const char *object, *path; /* as the user named them */
-    bool is_past;
+    enum { FROM_PRESENT, FROM_RESTORE_POINT, FROM_BACKUP } from;
     struct stored_tree *tree;
     char source[2 * STORED_PATH_BYTES], target[PATH_MAX]; /* of the current file */
     bool has_failed, has_damage;
@@ -49,17 +49,23 @@ static const char *refusal_of(const struct getting *getting, enum status status)
 {
     switch (status) {
     case STATUS_NOT_FOUND:
-        return getting->is_past ? "it was not there at that restore point"
-                                : status_sentence(status);
+        return getting->from == FROM_BACKUP          ? "it is not in that backup"
+               : getting->from == FROM_RESTORE_POINT ? "it was not there at that restore point"
+                                                     : status_sentence(status);
     case STATUS_CORRUPT:
-        return "it is damaged, or a directory above it is; try an earlier restore point with --at";
+        return getting->from == FROM_BACKUP
+                   ? "it is damaged, or a directory above it is; see `backup --verify`, and try "
+                     "another backup"
+                   : "it is damaged, or a directory above it is; try an earlier restore point with "
+                     "--at";
     case STATUS_UNSUPPORTED:
         return "only a running world generates it";
     case STATUS_EXISTS:
-        return getting->is_past ? "it is neither a file nor a directory; with --to it comes back "
-                                  "into the world as it is"
-                                : "it is neither a file nor a directory, or a link to a directory "
-                                  "within another";
+        return getting->from == FROM_RESTORE_POINT
+                   ? "it is neither a file nor a directory; with --to it comes back "
+                     "into the world as it is"
+                   : "it is neither a file nor a directory, or a link to a directory "
+                     "within another";
     default:
         return status_sentence(status);
     }
@@ -206,7 +212,7 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
     if (getting->has_failed || !can_read(getting)) {
         return OUTCOME_FAILED;
     }
-    if (getting->has_damage || source->may_be_behind) {
+    if (getting->has_damage || (source != NULL && source->may_be_behind)) {
         return outcome_fail(OUTCOME_DEGRADED, "what was read may be incomplete: %s",
                             getting->has_damage
                                 ? "the files named above have zeros in place of what is lost"
@@ -218,6 +224,14 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
 enum outcome transfer_get_stored(struct cluster *cluster, uint64_t point, const char *object,
                                  const char *path)
 {
-    struct getting getting = {.object = object, .path = path, .is_past = point != 0};
+    struct getting getting = {
+        .object = object, .path = path, .from = point != 0 ? FROM_RESTORE_POINT : FROM_PRESENT};
     return world_tree_read(cluster, "get", point, read_tree, &getting);
+}
+
+enum outcome transfer_get_from_backup(const struct stored_memory *memory, const char *object,
+                                      const char *path)
+{
+    struct getting getting = {.object = object, .path = path, .from = FROM_BACKUP};
+    return world_tree_read_memory(memory, "get", read_tree, &getting);
 }

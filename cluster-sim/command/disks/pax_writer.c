@@ -85,12 +85,17 @@ void pax_add_text(struct pax_writer *writer, const char *path, const char *text)
     pax_write(writer, text, file.bytes);
 }
 
-int pax_finish(struct pax_writer *writer)
+int pax_flush(struct pax_writer *writer)
 {
-    fill_block(writer);
-    pax_write(writer, zeros, sizeof zeros);
     if (writer->error == 0 && fflush(writer->file) != 0) {
         writer->error = errno;
     }
     return writer->error;
+}
+
+int pax_finish(struct pax_writer *writer)
+{
+    fill_block(writer);
+    pax_write(writer, zeros, sizeof zeros);
+    return pax_flush(writer);
 }

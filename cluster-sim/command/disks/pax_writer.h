@@ -36,7 +36,9 @@ void pax_write(struct pax_writer *writer, const void *data, size_t bytes);
 /* A whole small file that only root can read. */
 void pax_add_text(struct pax_writer *writer, const char *path, const char *text);
 
-/* End and flush the archive. Returns `error`. */
+/* Flush it, so that another writer can continue at `bytes`. Returns `error`. */
+int pax_flush(struct pax_writer *writer);
+/* The same, after ending the archive. */
 int pax_finish(struct pax_writer *writer);
 
 #endif

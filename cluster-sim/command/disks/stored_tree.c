@@ -544,6 +544,12 @@ void stored_tree_walk(struct stored_tree *tree, const struct stored_inode *top, 
     tdestroy(entered, keep_key);
 }
 
+bool stored_path_is_within(const char *path, const char *top)
+{
+    const size_t bytes = strlen(top);
+    return strncmp(path, top, bytes) == 0 && (path[bytes] == 0 || path[bytes] == '/');
+}
+
 const char *stored_path_shown(const char *path)
 {
     static char shown[2 * STORED_PATH_BYTES];

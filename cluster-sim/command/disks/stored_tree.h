@@ -92,6 +92,9 @@ typedef void stored_xattr_visitor(void *context, const char *name, const void *v
 MUST_CHECK bool stored_tree_xattrs(struct stored_tree *tree, const struct stored_inode *inode,
                                    stored_xattr_visitor *visit, void *context);
 
+/* Is `path` the same as `top`, or below it? */
+bool stored_path_is_within(const char *path, const char *top);
+
 /* `path` for a terminal; the empty one is `/`. Valid until the next call. */
 const char *stored_path_shown(const char *path);
 

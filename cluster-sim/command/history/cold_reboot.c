@@ -15,12 +15,12 @@
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/state/placement.h"
+#include "cluster-sim/command/state/sizes.h"
 #include "objects/world/services/places.h"
-
-#define WHAT "world reboot --cold"
 
 enum {
     LOOK_MS = 100,
@@ -33,13 +33,17 @@ enum {
 
 struct reboot {
     struct cluster *cluster;
+    unsigned target;               /* of `rewind --keep`; else 0, */
+    const struct kept_paths *kept; /* ... and NULL */
     struct cold_marker marker;
     unsigned before_halt; /* the undo point in which programs still run; 0: there was no halt */
     bool has_old_world;   /* it has not been reset yet */
     bool may_reset;       /* the stopped world has nothing that the marker lacks */
+    bool holds_target;    /* against expiry, also for a repetition if this command fails */
     bool has_loss;
 };
 
+static const char *what; /* the command */
 static struct cluster_status status;
 static struct background_call call;
 
@@ -51,7 +55,7 @@ static bool is_stopped(void)
 static enum outcome change(const struct cluster *cluster, const char *line)
 {
     const enum status result = nodes_change(cluster, line, &call);
-    return result == STATUS_OK ? OUTCOME_OK : nodes_fail(cluster, WHAT, result, &call);
+    return result == STATUS_OK ? OUTCOME_OK : nodes_fail(cluster, what, result, &call);
 }
 
 /* --- Checks --- */
@@ -83,16 +87,16 @@ static enum outcome check_nodes(const struct cluster *cluster)
     }
     if (status.host == 0) {
         return outcome_fail(OUTCOME_FAILED,
-                            WHAT " refused: no node has the world now; look at: %s status %s",
+                            "%s refused: no node has the world now; look at: %s status %s", what,
                             command_name(), cluster->shown);
     }
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status.nodes[node];
         if (!is_linked_voter(node) || !about->answered || about->need == NEED_PROCESSOR) {
             return outcome_fail(OUTCOME_FAILED,
-                                WHAT " refused: it needs all nodes, and node %u is not ready: %s; "
-                                     "what to do: %s status %s",
-                                node, about->reason, command_name(), cluster->shown);
+                                "%s refused: it needs all nodes, and node %u is not ready: %s; "
+                                "what to do: %s status %s",
+                                what, node, about->reason, command_name(), cluster->shown);
         }
     }
     return OUTCOME_OK;
@@ -106,21 +110,44 @@ static enum outcome check_room(const struct cluster *cluster, uint64_t bytes, un
     const uint64_t free_mib = nodes_available_bytes(cluster) >> 20;
     if (free_mib < mib) {
         return outcome_fail(OUTCOME_FAILED,
-                            WHAT " refused: each disk needs %" PRIu64 " MiB for a second copy of "
-                                 "the files, and has %" PRIu64 "; drop restore points, or: %s "
-                                 "resize %s --disk %" PRIu64,
-                            mib, free_mib, command_name(), cluster->shown,
+                            "%s refused: each disk needs %" PRIu64 " MiB for a second copy of "
+                            "the files, and has %" PRIu64 "; drop restore points, or: %s "
+                            "resize %s --disk %" PRIu64,
+                            what, mib, free_mib, command_name(), cluster->shown,
                             cluster->disk_mib + 2 * mib);
     }
     copies_here += placement_of(cluster)->has_local_disks ? cluster_size(cluster) : 0;
     if (file_free_bytes(".") >> 20 < copies_here * mib) {
         return outcome_fail(OUTCOME_FAILED,
-                            WHAT " refused: it needs %" PRIu64
-                                 " MiB on the file system of %s; free "
-                                 "some space there, then try again",
-                            copies_here * mib, cluster->shown);
+                            "%s refused: it needs %" PRIu64 " MiB on the file system of %s; free "
+                            "some space there, then try again",
+                            what, copies_here * mib, cluster->shown);
     }
     return OUTCOME_OK;
+}
+
+/* Files of two times may need more room than either world has. */
+static enum outcome check_size(const struct cluster *cluster, uint64_t bytes)
+{
+    const uint64_t mib = (bytes >> 20) + FRESH_WORLD_MIB;
+    const uint64_t room_mib = cluster->world_memory_mib - (sizes_promised_bytes(cluster, 0) >> 20);
+    if (mib > room_mib) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s refused: the files need %" PRIu64 " MiB, and the world has %" PRIu64
+                            " for them; keep less, or enlarge it: %s resize %s --size SIZE",
+                            what, mib, room_mib, command_name(), cluster->shown);
+    }
+    return OUTCOME_OK;
+}
+
+/* Only the command that has begun the work knows which files and objects the new world gets. */
+static enum outcome check_marker(const struct reboot *reboot)
+{
+    struct cold_marker own = {.undo = reboot->marker.undo, .target = reboot->target};
+    cold_marker_name(&own, reboot->kept == NULL ? 0 : reboot->kept->hash);
+    return strcmp(own.name, reboot->marker.name) == 0
+               ? OUTCOME_OK
+               : cold_marker_refuse(reboot->cluster, &reboot->marker, "this cannot begin");
 }
 
 /* --- Restore points --- */
@@ -133,7 +160,7 @@ static enum outcome keep(const struct cluster *cluster, const char *name, unsign
     const enum outcome outcome = change(cluster, line);
     return outcome != OUTCOME_OK || sscanf(call.text, "kept 1 number %9u", number) == 1
                ? outcome
-               : outcome_fail(OUTCOME_FAILED, WHAT " failed: the leader sent an invalid answer");
+               : outcome_fail(OUTCOME_FAILED, "%s failed: the leader sent an invalid answer", what);
 }
 
 static enum outcome drop_marker(struct reboot *reboot)
@@ -153,20 +180,26 @@ static enum outcome mark(struct reboot *reboot)
     struct cluster *cluster = reboot->cluster;
     struct cold_marker *marker = &reboot->marker;
     struct salvage_survey present = {.has_system = true};
-    char name[MOMENT_NAME_BYTES];
     if (marker->number != 0) {
-        TRY(salvage_survey(cluster, WHAT, 0, &present));
+        TRY(salvage_survey(cluster, what, 0, &present));
     }
     if (!present.has_system) {
-        return OUTCOME_OK;
+        return check_marker(reboot);
     }
     reboot->has_old_world = true;
     TRY(drop_marker(reboot));
     TRY(keep(cluster, "-", &marker->undo));
     progress("the %s is kept as restore point %u",
              reboot->before_halt != 0 ? "halted world" : "world as it is now", marker->undo);
-    (void)snprintf(name, sizeof name, COLD_MARKER_PREFIX "%u", marker->undo);
-    return keep(cluster, name, &marker->number);
+    marker->target = reboot->target;
+    cold_marker_name(marker, reboot->kept == NULL ? 0 : reboot->kept->hash);
+    TRY(keep(cluster, marker->name, &marker->number));
+    if (marker->target != 0 && marker->undo != marker->number - 1) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "%s failed: another restore point was taken meanwhile; try again",
+                            what);
+    }
+    return OUTCOME_OK;
 }
 
 /* --- The old world --- */
@@ -176,7 +209,7 @@ static pid_t request_halt(const struct cluster *cluster)
 {
     char *words[] = {(char *)SERVICES_INIT, (char *)"0"};
     const struct shell_program program = {
-        .cluster = cluster, .what = WHAT, .words = words, .count = sizeof words / sizeof *words};
+        .cluster = cluster, .what = what, .words = words, .count = sizeof words / sizeof *words};
     const struct child_setup setup = {
         .death_signal = SIGKILL, .input.path = "/dev/null", .errors.path = "/dev/null"};
     const pid_t child = child_fork(&setup);
@@ -228,9 +261,9 @@ static enum outcome shut_down(struct reboot *reboot, const struct system_look *l
     const struct cluster *cluster = reboot->cluster;
     if (status.nodes[status.host].health.objects_upgrading) {
         return outcome_fail(OUTCOME_FAILED,
-                            WHAT " refused: Python's objects are being moved; to finish that: %s "
-                                 "object upgrade %s",
-                            command_name(), cluster->shown);
+                            "%s refused: Python's objects are being moved; to finish that: %s "
+                            "object upgrade %s",
+                            what, command_name(), cluster->shown);
     }
     TRY(check_room(cluster, look->files_bytes, 1));
     if (!at_once && look->boots != 0 && look->has_services &&
@@ -249,7 +282,7 @@ static void give_up(struct reboot *reboot)
     if ((result != STATUS_OK && result != STATUS_REFUSED) || drop_marker(reboot) != OUTCOME_OK) {
         progress("the old world is kept; look at: %s status %s", command_name(), cluster->shown);
     } else if (result == STATUS_OK && reboot->before_halt != 0 && !world_is_unresponsive(cluster) &&
-               system_reboot(cluster, WHAT, false) == OUTCOME_OK) {
+               system_reboot(cluster, what, false) == OUTCOME_OK) {
         progress("the old world continues, and its system boots again");
     } else {
         progress("the old world is unchanged");
@@ -268,7 +301,7 @@ static enum outcome reset(const struct cluster *cluster, bool may_reset)
         const uint64_t term = status.nodes[status.leader].term;
         if (status.state == CLUSTER_STOPPED || !status.background_alive ||
             (status_stays_stopped(&status) && !may_reset)) {
-            return status_require_world(cluster, &status, WHAT);
+            return status_require_world(cluster, &status, what);
         }
         if (status.host != 0 && strcmp(status.world_state, "running") == 0) {
             if (background_request(&call, COMMAND_CONTROL_DEADLINE_MS, "rewound") != STATUS_OK) {
@@ -284,24 +317,33 @@ static enum outcome reset(const struct cluster *cluster, bool may_reset)
             is_told = true;
         }
     }
-    return outcome_fail(OUTCOME_TIMED_OUT, WHAT " failed: no new world runs; look at: %s status %s",
-                        command_name(), cluster->shown);
+    return outcome_fail(OUTCOME_TIMED_OUT, "%s failed: no new world runs; look at: %s status %s",
+                        what, command_name(), cluster->shown);
 }
 
 static enum outcome carry_files(struct reboot *reboot)
 {
     struct cluster *cluster = reboot->cluster;
     struct salvage files = {.cluster = cluster,
-                            .what = WHAT,
-                            .point = reboot->marker.number,
+                            .what = what,
+                            .point = reboot->target != 0 ? reboot->target : reboot->marker.number,
+                            .kept = reboot->kept,
+                            .kept_point = reboot->marker.number,
                             .cold_point = reboot->marker.undo};
     progress("reading the files from the nodes' disks");
     enum outcome outcome = salvage_read(&files);
+    if (outcome == OUTCOME_OK && reboot->kept != NULL) {
+        outcome = check_size(cluster, files.world_bytes);
+    }
     if (outcome == OUTCOME_OK && reboot->has_old_world) {
         outcome = check_room(cluster, files.world_bytes, 0);
     }
     if (outcome == OUTCOME_OK) {
         reboot->has_old_world = false;
+        reboot->holds_target = reboot->target != 0;
+        if (reboot->holds_target) {
+            restore_point_hold_begin(cluster, reboot->target);
+        }
         outcome = reset(cluster, reboot->may_reset);
     }
     if (outcome == OUTCOME_OK) {
@@ -324,19 +366,20 @@ static enum outcome carry_objects(struct reboot *reboot)
     struct cluster *cluster = reboot->cluster;
     struct salvage_survey old = {.can_run = false};
     struct system_look look;
-    char undo[16];
-    TRY(system_ask(cluster, WHAT, &look));
+    char point[16];
+    const bool is_rewind = reboot->target != 0;
+    TRY(system_ask(cluster, what, &look));
     if (look.python < PYTHON_THERE) {
         return OUTCOME_OK;
     }
-    TRY(salvage_survey(cluster, WHAT, reboot->marker.number, &old));
-    (void)snprintf(undo, sizeof undo, "%u", reboot->marker.undo);
+    TRY(salvage_survey(cluster, what, is_rewind ? reboot->target : reboot->marker.number, &old));
+    (void)snprintf(point, sizeof point, "%u", is_rewind ? reboot->target : reboot->marker.undo);
     if (!old.can_run) {
         progress("Python's objects are not carried over, as the old world does not answer; for "
                  "those of an earlier restore point: %s object restore %s MOMENT",
                  command_name(), cluster->shown);
-    } else if (objects_carry_over(cluster, undo) != OUTCOME_OK) {
-        progress("not all of Python's objects are carried over; restore point %s has them", undo);
+    } else if (objects_carry_over(cluster, point, !is_rewind) != OUTCOME_OK) {
+        progress("not all of Python's objects are carried over; restore point %s has them", point);
         reboot->has_loss = true;
     }
     return OUTCOME_OK;
@@ -355,7 +398,7 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
         look.state = SYSTEM_MISSING;
     } else if (!is_stopped()) {
         outcome = world_is_unresponsive(cluster) ? change(cluster, "suspend hung")
-                                                 : system_ask(cluster, WHAT, &look);
+                                                 : system_ask(cluster, what, &look);
     }
     if (look.state == SYSTEM_MISSING && marker->number == 0) {
         return outcome_fail(OUTCOME_FAILED,
@@ -363,7 +406,9 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
                             command_name(), cluster->shown);
     }
     if (look.state == SYSTEM_MISSING || (marker->number != 0 && look.cold_point == marker->undo)) {
-        progress("finishing the cold reboot that began at restore point %u", marker->undo);
+        TRY(check_marker(reboot));
+        progress("finishing the %s that began at restore point %u",
+                 reboot->target != 0 ? "rewind" : "cold reboot", marker->undo);
         return look.state == SYSTEM_MISSING ? carry_files(reboot) : outcome;
     }
     if (outcome == OUTCOME_OK) {
@@ -376,30 +421,50 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
     return outcome == OUTCOME_OK ? carry_files(reboot) : outcome;
 }
 
-enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss)
+static enum outcome run(struct reboot reboot, bool at_once, bool *has_loss)
 {
-    struct reboot reboot = {.cluster = cluster};
-    TRY(nodes_await_leader(cluster, WHAT, &status));
-    TRY(operation_claim(cluster, WHAT));
+    struct cluster *cluster = reboot.cluster;
+    TRY(nodes_await_leader(cluster, what, &status));
+    TRY(operation_claim(cluster, what));
     TRY(check_nodes(cluster));
     if (!cold_marker_find(status.leader, &reboot.marker)) {
-        return outcome_fail(OUTCOME_FAILED, WHAT " failed: the leader does not answer; try again");
+        return outcome_fail(OUTCOME_FAILED, "%s failed: the leader does not answer; try again",
+                            what);
     }
     enum outcome outcome = replace_world(&reboot, at_once);
     outcome = outcome == OUTCOME_OK ? carry_objects(&reboot) : outcome;
     outcome = outcome == OUTCOME_OK ? drop_marker(&reboot) : outcome;
+    if (outcome == OUTCOME_OK && reboot.holds_target) {
+        restore_point_hold_end(cluster);
+    }
     const unsigned undo = reboot.before_halt != 0 ? reboot.before_halt : reboot.marker.undo;
     if (outcome == OUTCOME_OK) {
-        printf("the world has a fresh Linux layer; to take that back: %s rewind %s %u\n",
+        printf("%s; to take that back: %s rewind %s %u\n",
+               reboot.target != 0 ? "the world is back, except for the kept paths"
+                                  : "the world has a fresh Linux layer",
                command_name(), cluster->shown, undo);
         (void)fflush(stdout);
     } else if (reboot.has_old_world) {
         give_up(&reboot);
     } else if (reboot.marker.number != 0) {
-        progress("the cold reboot is unfinished, and the old world is kept; run it again, or "
+        progress("the %s is unfinished, and the old world is kept; run it again, or "
                  "return to that: %s rewind %s %u",
-                 command_name(), cluster->shown, reboot.marker.number);
+                 reboot.marker.target != 0 ? "rewind" : "cold reboot", command_name(),
+                 cluster->shown, reboot.marker.number);
     }
     *has_loss = reboot.has_loss;
     return outcome;
+}
+
+enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss)
+{
+    what = "world reboot --cold";
+    return run((struct reboot){.cluster = cluster}, at_once, has_loss);
+}
+
+enum outcome cold_reboot_into_past(struct cluster *cluster, unsigned target,
+                                   const struct kept_paths *kept, bool *has_loss)
+{
+    what = KEPT_WHAT;
+    return run((struct reboot){.cluster = cluster, .target = target, .kept = kept}, true, has_loss);
 }

@@ -15,10 +15,16 @@
 #ifndef EIDOLON_COMMAND_HISTORY_COLD_REBOOT_H
 #define EIDOLON_COMMAND_HISTORY_COLD_REBOOT_H
 
+#include "cluster-sim/command/rootfs/kept_paths.h"
 #include "cluster-sim/command/state/cluster.h"
 
 /* For a Linux world; `at_once`: without step 1. After OK its system is booting, and *has_loss says
  * that files or objects were reported as damaged. Every failure is reported. */
 MUST_CHECK enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss);
+
+/* The same without step 1, for `rewind --keep`: only the `kept` paths come from the old world, and
+ * all other files and Python's objects from the restore point `target`. */
+MUST_CHECK enum outcome cold_reboot_into_past(struct cluster *cluster, unsigned target,
+                                              const struct kept_paths *kept, bool *has_loss);
 
 #endif

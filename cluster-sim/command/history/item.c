@@ -133,7 +133,7 @@ static enum outcome take_names(const struct arguments *arguments, char from[REMO
     return OUTCOME_OK;
 }
 
-static enum outcome run_get(struct cluster *cluster, const struct arguments *arguments)
+enum outcome item_run_get(struct cluster *cluster, const struct arguments *arguments)
 {
     static struct copy copy;
     char from[REMOTE_NAME_BYTES_MAX] = "", to[REMOTE_NAME_BYTES_MAX] = "", which[PAST_TEXT_BYTES];
@@ -186,15 +186,3 @@ static enum outcome run_get(struct cluster *cluster, const struct arguments *arg
                                : "trying the next one");
     }
 }
-
-const struct command cmd_get = {
-    .name = "get",
-    .form = "DIR OBJECT [PATH] [OPTIONS]",
-    .summary = "copy a file or directory out of the world",
-    .details = "OBJECT is a path in the world. PATH is where to write it: - is standard output, "
-               "and the default is its own name in the current directory. If the world has crashed "
-               "or hangs, the files are read from the nodes' disks. " HELP_RESTORE_POINT,
-    .options = {&get_at_option, &get_to_option},
-    .example = "get demo /srv/www --at 10m --to /srv/www.old",
-    .with = run_get,
-};

@@ -10,6 +10,7 @@
 #ifndef EIDOLON_COMMAND_HISTORY_ITEM_H
 #define EIDOLON_COMMAND_HISTORY_ITEM_H
 
+#include "cluster-sim/command/base/arguments.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct salvage;
@@ -23,6 +24,9 @@ struct item_transfer {
 };
 
 /* Every failure of these is reported. */
+
+/* `get` from a cluster, with or without `--at`. */
+MUST_CHECK enum outcome item_run_get(struct cluster *cluster, const struct arguments *arguments);
 
 /* Call it in the directory of `then`. *is_left: the item has no objects, and nothing was done. */
 MUST_CHECK enum outcome item_carry_python(const struct item_transfer *transfer, bool *is_left);

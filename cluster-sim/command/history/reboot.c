@@ -1,4 +1,6 @@
 /* `eidolon world reboot`. Every failure is reported. */
+#include "cluster-sim/command/history/reboot.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -22,11 +24,11 @@ static const struct command_option cold_option = {
 
 #define WHAT "world reboot"
 
-static enum outcome await_services(const struct cluster *cluster)
+static enum outcome await_services(const struct cluster *cluster, const char *what)
 {
     char *words[] = {(char *)SERVICES_INIT, (char *)"await"};
     const struct shell_program program = {.cluster = cluster,
-                                          .what = WHAT,
+                                          .what = what,
                                           .words = words,
                                           .count = sizeof words / sizeof *words,
                                           .output = open("/dev/null", O_WRONLY | O_CLOEXEC)};
@@ -44,8 +46,21 @@ static enum outcome await_services(const struct cluster *cluster)
     return status == SHELL_FAILED ? OUTCOME_FAILED : OUTCOME_OK;
 }
 
-/* Returns when the services have started again; OK even if some have failed, which it names.
- * DEGRADED: a cold reboot could not carry all files or objects over. */
+enum outcome reboot_await(const struct cluster *cluster, const char *what, unsigned before)
+{
+    struct system_look look;
+    TRY(system_await_boot(cluster, what, before, &look));
+    if (look.has_services) {
+        TRY(await_services(cluster, what));
+    }
+    TRY(system_await_boot(cluster, what, before, &look));
+    printf("the system has rebooted%s\n",
+           strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
+    status_print_services(cluster, &look);
+    return OUTCOME_OK;
+}
+
+/* DEGRADED: a cold reboot could not carry all files or objects over. */
 static enum outcome command_world_reboot(struct cluster *cluster, const struct arguments *arguments)
 {
     struct system_look look = {.boots = 0};
@@ -58,15 +73,7 @@ static enum outcome command_world_reboot(struct cluster *cluster, const struct a
         TRY(system_ask(cluster, WHAT, &look));
         TRY(system_reboot(cluster, WHAT, at_once));
     }
-    const unsigned before = look.boots;
-    TRY(system_await_boot(cluster, WHAT, before, &look));
-    if (look.has_services) {
-        TRY(await_services(cluster));
-    }
-    TRY(system_await_boot(cluster, WHAT, before, &look));
-    printf("the system has rebooted%s\n",
-           strcmp(look.manager, "systemd") == 0 ? ", with systemd" : "");
-    status_print_services(cluster, &look);
+    TRY(reboot_await(cluster, WHAT, look.boots));
     return has_loss ? OUTCOME_DEGRADED : OUTCOME_OK;
 }
 

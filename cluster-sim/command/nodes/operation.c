@@ -39,6 +39,7 @@ static const struct verb {
     {"upgrade", OPERATION_UPGRADE, false},     {"keys rotate", OPERATION_KINDS, true},
     {"admin remove", OPERATION_KINDS, true},   {"admin recover", OPERATION_KINDS, true},
     {"object upgrade", OPERATION_KINDS, true}, {"world reboot --cold", OPERATION_KINDS, true},
+    {"rewind --keep", OPERATION_KINDS, true},
 };
 
 /* `host drain` claims several clusters. They last until the process ends. */

@@ -33,12 +33,11 @@ static bool is_lost(void *context, uint32_t page)
            (page_rescue_lost(source->rescue)[page / 64] >> page % 64 & 1) != 0;
 }
 
-/* For struct world_taker. */
-static enum status read_source(void *context, struct world_source *source, bool *failed)
+/* *failed: a failure is reported. */
+static enum status read_memory(struct reading *reading, const struct stored_memory *memory,
+                               const struct world_source *source, bool *failed)
 {
-    struct reading *reading = context;
-    const struct stored_memory memory = {source, source->pages.pages_max, read_page, is_lost};
-    struct stored_tree *tree = stored_tree_open(&memory);
+    struct stored_tree *tree = stored_tree_open(memory);
     enum status status = STATUS_NO_MEMORY;
     if (tree != NULL) {
         reading->outcome = reading->reader(reading->context, tree, source);
@@ -54,6 +53,26 @@ static enum status read_source(void *context, struct world_source *source, bool 
                                  "parts of it, or use an earlier restore point");
     }
     return status;
+}
+
+/* For struct world_taker. */
+static enum status read_source(void *reading, struct world_source *source, bool *failed)
+{
+    const struct stored_memory memory = {source, source->pages.pages_max, read_page, is_lost};
+    return read_memory(reading, &memory, source, failed);
+}
+
+enum outcome world_tree_read_memory(const struct stored_memory *memory, const char *what,
+                                    world_tree_reader *reader, void *context)
+{
+    struct reading reading = {.what = what, .reader = reader, .context = context};
+    bool failed;
+    const enum status status = read_memory(&reading, memory, NULL, &failed);
+    if (status == STATUS_OK) {
+        return reading.outcome;
+    }
+    return failed ? OUTCOME_FAILED
+                  : outcome_fail(OUTCOME_FAILED, "%s failed: %s", what, status_sentence(status));
 }
 
 enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t point,

@@ -16,6 +16,10 @@ typedef enum outcome world_tree_reader(void *context, struct stored_tree *tree,
 MUST_CHECK enum outcome world_tree_read(struct cluster *cluster, const char *what, uint64_t point,
                                         world_tree_reader *reader, void *context);
 
+/* The same for memory that comes from no node. The reader's `source` is NULL. */
+MUST_CHECK enum outcome world_tree_read_memory(const struct stored_memory *memory, const char *what,
+                                               world_tree_reader *reader, void *context);
+
 /* Does a node lead, while its Linux world is stopped or has not answered for several seconds?
  * Prints nothing. */
 bool world_is_unresponsive(const struct cluster *cluster);

@@ -11,6 +11,8 @@
 #include "cluster-sim/command/history/nodes.h"
 #include "cluster-sim/command/history/objects/relay.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
+#include "cluster-sim/command/resume/rewind_changes.h"
+#include "cluster-sim/command/resume/rewind_keep.h"
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
@@ -25,12 +27,15 @@ static bool discards_present(void)
     return status_is_blocked(&status) && !status.nodes[status.leader].world_host;
 }
 
-static enum outcome ask_user(const struct cluster *cluster, const struct restore_point *point)
+static enum outcome ask_user(struct cluster *cluster, const struct restore_point *point)
 {
     char which[PAST_TEXT_BYTES];
     progress("the world of %s goes back to %s", cluster->shown, restore_point_text(point, which));
     progress("files, objects and programs are as they were then, and connections end%s",
              discards_present() ? "" : "; the present is kept as a restore point first");
+    if (cluster->world_program == BOOT_WORLD_LINUX && !status_is_blocked(&status)) {
+        rewind_changes_report(cluster, point->number, 0);
+    }
     return confirm_ask("Rewind?", "not rewound: the world is unchanged");
 }
 
@@ -61,7 +66,8 @@ static void report_cold_marker(const struct cluster *cluster, const struct resto
     }
 }
 
-static enum outcome go_back(const struct cluster *cluster, const struct restore_point *point)
+static enum outcome go_back(struct cluster *cluster, const struct restore_point *point,
+                            bool was_asked)
 {
     char line[MANAGEMENT_LINE_BYTES_MAX], which[PAST_TEXT_BYTES];
     unsigned present = 0;
@@ -85,12 +91,18 @@ static enum outcome go_back(const struct cluster *cluster, const struct restore_
         report_cold_marker(cluster, point);
     }
     TRY(world_code_check_rewound(cluster, point->number));
+    if (cluster->world_program == BOOT_WORLD_LINUX && !was_asked && present != 0) {
+        rewind_changes_report(cluster, point->number, present);
+    }
     return outcome;
 }
 
 static enum outcome rewind_command(struct cluster *cluster, const struct arguments *arguments)
 {
     struct restore_point point = {.number = 0};
+    if (arguments_has(arguments, &rewind_keep_option)) {
+        return rewind_keep(cluster, arguments);
+    }
     TRY(history_find(cluster, "rewind", arguments_word(arguments, 1), &point));
     TRY(nodes_await_leader(cluster, "rewind", &status));
     if (cluster->world_program != BOOT_WORLD_LINUX && strcmp(status.world_state, "running") == 0 &&
@@ -109,10 +121,11 @@ static enum outcome rewind_command(struct cluster *cluster, const struct argumen
                  "backup keeps what has changed since the newest restore point: %s backup %s FILE",
                  command_name(), cluster->shown);
     }
-    if (!arguments_has(arguments, &yes_option)) {
+    const bool asks = !arguments_has(arguments, &yes_option);
+    if (asks) {
         TRY(ask_user(cluster, &point));
     }
-    return go_back(cluster, &point);
+    return go_back(cluster, &point, asks);
 }
 
 const struct command cmd_rewind = {
@@ -122,8 +135,11 @@ const struct command cmd_rewind = {
     .details =
         "Files and running programs return to that state, and connections end. The present is kept "
         "as a restore point first. Code of an earlier release gets a live update, except at "
-        "an upgrade's undo point. For a single file use `get --at`. " HELP_RESTORE_POINT,
-    .options = {&yes_option},
+        "an upgrade's undo point. With --keep, which can be repeated, no program resumes: the "
+        "system boots with the files of then and these paths of now. If that is interrupted, run "
+        "it "
+        "again. For a single file use `get --at`. " HELP_RESTORE_POINT,
+    .options = {&rewind_keep_option, &yes_option},
     .example = "rewind demo 10m",
     .with = rewind_command,
 };

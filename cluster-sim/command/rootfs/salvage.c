@@ -8,6 +8,7 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/disks/stored_layout.h"
 #include "cluster-sim/command/disks/tree_archive.h"
@@ -25,6 +26,14 @@ enum {
 /* This and MARK_DEVICE are those of objects/python/root/nodes.py. */
 #define ALL_MARKED "/usr/lib/eidolon/all-marked"
 #define HANGS_NS 2000000000ull
+
+/* The reading of one restore point. It begins again if a disk fails. */
+struct pass {
+    struct salvage *salvage;
+    struct salvage before; /* with the results of an earlier pass */
+    bool takes_kept;       /* only the kept paths, and the directories above them */
+    struct stored_tree *tree;
+};
 
 static struct pax_writer writer;
 
@@ -46,23 +55,37 @@ static void report_mount(struct stored_tree *tree, const char *path,
     }
 }
 
-static bool admits(void *tree, const char *path, const struct stored_inode *inode)
+bool salvage_is_transient(const char *path)
 {
     /* The last two are Python's, and name its processes and inodes by their numbers. */
     static const char *const fresh[] = {"/dev",
                                         "/proc",
+                                        "/run",
                                         "/sys",
                                         SETTINGS_DIRECTORY,
                                         "/usr/lib/eidolon/loose",
                                         "/usr/lib/eidolon/shared"};
-    struct stored_inode mounted = *inode;
+    bool is_fresh = false;
     for (size_t at = 0; at < sizeof fresh / sizeof *fresh; at++) {
-        if (strcmp(path, fresh[at]) == 0) {
-            return false;
-        }
+        is_fresh |= stored_path_is_within(path, fresh[at]);
     }
-    if (strcmp(path, "/run") != 0 && stored_tree_cross_mount(tree, &mounted)) {
-        report_mount(tree, path, &mounted);
+    return is_fresh;
+}
+
+static bool admits(void *context, const char *path, const struct stored_inode *inode)
+{
+    const struct pass *pass = context;
+    const struct kept_paths *kept = pass->salvage->kept;
+    struct stored_inode mounted = *inode;
+    if (kept != NULL && kept_paths_cover(kept, path) != pass->takes_kept) {
+        return pass->takes_kept && kept_paths_lie_below(kept, path);
+    }
+    if (salvage_is_transient(path) &&
+        !stored_path_is_within(path, "/run")) { /* the boot clears it */
+        return false;
+    }
+    if (strcmp(path, "/run") != 0 && stored_tree_cross_mount(pass->tree, &mounted)) {
+        report_mount(pass->tree, path, &mounted);
     }
     return true;
 }
@@ -106,9 +129,9 @@ static void report(void *context, const char *what, const char *path)
     progress("%s: %s", what, stored_path_shown(path));
 }
 
-static bool is_stored(void *tree, const char *path, const struct stored_inode *inode)
+static bool is_stored(void *pass, const char *path, const struct stored_inode *inode)
 {
-    (void)tree;
+    (void)pass;
     if (inode->is_generated && *path != 0) {
         progress("left out, as only a running world generates it: %s", stored_path_shown(path + 1));
     }
@@ -116,8 +139,12 @@ static bool is_stored(void *tree, const char *path, const struct stored_inode *i
 }
 
 /* Returns 0 or an errno value. */
-static int pack(struct salvage *salvage, struct stored_tree *tree, const struct stored_inode *top)
+static int pack(struct pass *pass, const struct stored_inode *top)
 {
+    struct salvage *salvage = pass->salvage;
+    const struct salvage *before = &pass->before;
+    struct stored_tree *tree = pass->tree;
+    const off_t start = (off_t)before->archive_bytes;
     const bool is_root = salvage->from == NULL;
     char prefix[STORED_PATH_BYTES + 1] = "";
     struct stored_inode shm;
@@ -126,45 +153,51 @@ static int pack(struct salvage *salvage, struct stored_tree *tree, const struct 
                                    .prefix = prefix,
                                    .keeps_clones = is_root,
                                    .crosses_mounts = !is_root,
-                                   .context = tree,
+                                   .context = pass,
                                    .admits = is_root ? admits : is_stored,
                                    .report = report};
-    if (ftruncate(salvage->archive, 0) != 0 || lseek(salvage->archive, 0, SEEK_SET) != 0) {
+    if (ftruncate(salvage->archive, start) != 0 ||
+        lseek(salvage->archive, start, SEEK_SET) != start) {
         return errno;
     }
-    salvage->archive_bytes = 0;
     memset(&writer, 0, sizeof writer);
+    writer.bytes = salvage->archive_bytes = before->archive_bytes;
     writer.file = fopencookie(salvage, "w", (cookie_io_functions_t){.write = write_archive});
     if (writer.file == NULL) {
         return errno;
     }
-    if (is_root) {
-        add_settings(salvage, tree);
-    } else {
+    if (!is_root) {
         (void)snprintf(prefix, sizeof prefix, "/%s", salvage->to);
-    }
-    if (is_root && stored_tree_find(tree, "/dev/shm", true, &shm) == STATUS_OK) {
-        report_mount(tree, "/dev/shm", &shm);
+    } else if (!pass->takes_kept) {
+        add_settings(salvage, tree);
+        if (stored_tree_find(tree, "/dev/shm", true, &shm) == STATUS_OK) {
+            report_mount(tree, "/dev/shm", &shm);
+        }
     }
     tree_archive_write(&archive, top);
-    const int error = pax_finish(&writer);
+    const int error = pass->takes_kept ? pax_flush(&writer) : pax_finish(&writer);
     (void)fclose(writer.file);
-    salvage->member_count = writer.member_count;
-    salvage->file_count = archive.file_count;
-    salvage->damage_count = archive.damage_count;
-    salvage->world_bytes =
-        archive.page_count * STORED_PAGE_BYTES + archive.file_count * FILE_OVERHEAD_BYTES;
+    salvage->member_count = before->member_count + writer.member_count;
+    salvage->file_count = before->file_count + archive.file_count;
+    salvage->damage_count = before->damage_count + archive.damage_count;
+    salvage->world_bytes = before->world_bytes + archive.page_count * STORED_PAGE_BYTES +
+                           archive.file_count * FILE_OVERHEAD_BYTES;
     return error;
 }
 
 static enum outcome read_tree(void *context, struct stored_tree *tree,
                               const struct world_source *source)
 {
-    struct salvage *salvage = context;
+    struct pass *pass = context;
+    struct salvage *salvage = pass->salvage;
     struct stored_inode top;
+    pass->tree = tree;
+    if (salvage->kept != NULL) {
+        TRY(kept_paths_check(salvage->kept, tree, pass->takes_kept));
+    }
     const char *from = salvage->from == NULL ? "" : salvage->from;
     const enum status status = stored_tree_find(tree, from, false, &top);
-    const int error = status == STATUS_OK ? pack(salvage, tree, &top) : 0;
+    const int error = status == STATUS_OK ? pack(pass, &top) : 0;
     (void)source;
     if (stored_tree_status(tree) != STATUS_OK) {
         return OUTCOME_FAILED;
@@ -176,7 +209,8 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
             "system of %s: %s",
             salvage->what, salvage->cluster->shown, strerror(error));
     }
-    if (status == STATUS_OK && salvage->file_count > (salvage->from == NULL ? 1u : 0u)) {
+    if (status == STATUS_OK &&
+        salvage->file_count > pass->before.file_count + (salvage->from == NULL ? 1u : 0u)) {
         return OUTCOME_OK;
     }
     const char *why = status == STATUS_NOT_FOUND || status == STATUS_NOT_FOLDER
@@ -190,15 +224,28 @@ static enum outcome read_tree(void *context, struct stored_tree *tree,
                         salvage->what, from, why, command_name(), salvage->cluster->shown);
 }
 
+static enum outcome read_point(struct salvage *salvage, uint64_t point, bool takes_kept)
+{
+    struct pass pass = {.salvage = salvage, .before = *salvage, .takes_kept = takes_kept};
+    return world_tree_read(salvage->cluster, salvage->what, point, read_tree, &pass);
+}
+
+/* The kept paths come first, so that the directories above them end up as they were. */
 enum outcome salvage_read(struct salvage *salvage)
 {
     struct stretch file = {.file = -1};
     scratch_choose(".");
     const char *wrong = scratch_new(&file);
     salvage->archive = file.file;
-    return wrong != NULL ? outcome_fail(OUTCOME_FAILED, "%s failed: %s", salvage->what, wrong)
-                         : world_tree_read(salvage->cluster, salvage->what, salvage->point,
-                                           read_tree, salvage);
+    salvage->archive_bytes = salvage->member_count = salvage->file_count = 0;
+    salvage->damage_count = salvage->world_bytes = 0;
+    if (wrong != NULL) {
+        return outcome_fail(OUTCOME_FAILED, "%s failed: %s", salvage->what, wrong);
+    }
+    if (salvage->kept != NULL) {
+        TRY(read_point(salvage, salvage->kept_point, true));
+    }
+    return read_point(salvage, salvage->point, false);
 }
 
 /* --- Sending --- */
@@ -258,11 +305,17 @@ enum outcome salvage_copy(struct salvage *salvage, const char *from, const char 
 /* Before release 0.12, a mark was a socket without permissions. */
 static bool seek_mark(void *context, const char *path, const struct stored_inode *inode)
 {
-    struct salvage_survey *survey = context;
+    bool *has_marks = context;
     (void)path;
-    survey->has_marks |=
-        inode->mode == S_IFSOCK || (S_ISSOCK(inode->mode) && inode->rdev == MARK_DEVICE);
-    return !survey->has_marks && !inode->is_generated;
+    *has_marks |= inode->mode == S_IFSOCK || (S_ISSOCK(inode->mode) && inode->rdev == MARK_DEVICE);
+    return !*has_marks && !inode->is_generated;
+}
+
+bool salvage_has_objects(struct stored_tree *tree, const struct stored_inode *top)
+{
+    bool has_marks = false;
+    stored_tree_walk(tree, top, true, seek_mark, &has_marks);
+    return has_marks;
 }
 
 static void survey_path(struct salvage_survey *survey, struct stored_tree *tree)
@@ -277,7 +330,7 @@ static void survey_path(struct salvage_survey *survey, struct stored_tree *tree)
     survey->mode = status == STATUS_OK ? inode.mode : 0;
     survey->has_marks = has_python && status == STATUS_NOT_FOLDER;
     if (has_python && status == STATUS_OK) {
-        stored_tree_walk(tree, &inode, true, seek_mark, survey);
+        survey->has_marks = salvage_has_objects(tree, &inode);
     }
 }
 

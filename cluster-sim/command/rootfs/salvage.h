@@ -4,6 +4,7 @@
 #ifndef EIDOLON_COMMAND_ROOTFS_SALVAGE_H
 #define EIDOLON_COMMAND_ROOTFS_SALVAGE_H
 
+#include "cluster-sim/command/rootfs/kept_paths.h"
 #include "cluster-sim/command/state/cluster.h"
 
 struct salvage {
@@ -14,6 +15,9 @@ struct salvage {
      * which then reports `cold_point` (include/world/system_settings.h). */
     const char *from, *to;
     unsigned cold_point;
+    /* Optional, for the root file system: these paths come from `kept_point` instead. */
+    const struct kept_paths *kept;
+    uint64_t kept_point;
     /* Results: */
     int archive; /* a descriptor */
     uint64_t archive_bytes, member_count, file_count, damage_count;
@@ -28,6 +32,11 @@ MUST_CHECK enum outcome salvage_send(struct salvage *salvage);
 void salvage_close(struct salvage *salvage);
 /* All three, for the path `from`. */
 MUST_CHECK enum outcome salvage_copy(struct salvage *salvage, const char *from, const char *to);
+
+/* Does a new world create this absolute path anew, whatever the old one had there? */
+bool salvage_is_transient(const char *path);
+/* Is `top` the mark of a Python object, or a directory with one below it? */
+bool salvage_has_objects(struct stored_tree *tree, const struct stored_inode *top);
 
 struct salvage_survey {
     const char *path;      /* optional, set by the caller; without the first slash */

@@ -161,6 +161,8 @@ class Contents:
     def assert_saved_files_open(self):
         """Those of `save`. The cluster must be stopped."""
         for backup in self.backups:
+            self.assertEqual(lab.eidolon("get", backup, "/notes", "-", *self.secret).stdout.split(),
+                             NOTES)
             heir = lab.Cluster(os.path.join(self.place, "heir"))
             self.addCleanup(self.remove_cluster, heir)
             self.assertExit(lab.eidolon("restore", backup, heir.directory, *self.secret), OK)

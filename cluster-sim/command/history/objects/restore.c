@@ -16,7 +16,7 @@
 
 enum { PASSES_MAX = 3 };
 
-enum occasion { ON_REQUEST, AFTER_COLD_REBOOT, FOR_UPGRADE };
+enum occasion { ON_REQUEST, AFTER_COLD_REBOOT, AFTER_REWIND, FOR_UPGRADE };
 
 struct restoring {
     struct script script;
@@ -73,7 +73,7 @@ static enum outcome carry(void *context)
     if (restoring->occasion != ON_REQUEST) {
         TRY(script_collect(script, "prepare_last_export()"));
     }
-    if (restoring->occasion == AFTER_COLD_REBOOT) {
+    if (restoring->occasion == AFTER_COLD_REBOOT || restoring->occasion == AFTER_REWIND) {
         TRY(create_sessions(restoring));
     }
     TRY(script_run(script, script->cluster, "print(coming.only)"));
@@ -146,8 +146,9 @@ static enum outcome check_world(struct restoring *restoring)
                             "finish that: %s object upgrade %s",
                             command_name(), cluster->shown);
     }
-    restoring->is_last_state =
-        restoring->occasion != ON_REQUEST || health->objects_point == script->point.number;
+    restoring->is_last_state = restoring->occasion == ON_REQUEST
+                                   ? health->objects_point == script->point.number
+                                   : restoring->occasion != AFTER_REWIND;
     return OUTCOME_OK;
 }
 
@@ -179,9 +180,9 @@ static enum outcome objects_restore(struct cluster *cluster, const struct argume
     return restore_from(cluster, arguments_word(arguments, 1), ON_REQUEST);
 }
 
-enum outcome objects_carry_over(struct cluster *cluster, const char *point)
+enum outcome objects_carry_over(struct cluster *cluster, const char *point, bool is_last_state)
 {
-    return restore_from(cluster, point, AFTER_COLD_REBOOT);
+    return restore_from(cluster, point, is_last_state ? AFTER_COLD_REBOOT : AFTER_REWIND);
 }
 
 enum outcome objects_finish_upgrade(struct cluster *cluster, uint64_t point)

@@ -8,8 +8,9 @@
 #include "cluster-sim/command/state/cluster.h"
 
 /* The same after a cold reboot. It also creates the sessions, and takes what the interpreters of
- * control loops have written to `root`. */
-MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *point);
+ * control loops have written to `root`. `is_last_state`: no reference was revoked since `point`. */
+MUST_CHECK enum outcome objects_carry_over(struct cluster *cluster, const char *point,
+                                           bool is_last_state);
 
 /* The same for `object upgrade`, whose pause of the sessions it ends. FAILED also if only some
  * objects are missing. */
