@@ -10,23 +10,29 @@ APPLICATION = "import eidolon\neidolon.application()\n"
 WRITE = """
 import os
 for path, text in %r.items():
+    if text is None:
+        os.remove(path)
+        continue
     os.makedirs(os.path.dirname(path), exist_ok=True)
     with open(path, "w") as file:
         file.write(text)
 """
+UNCHANGED = "nothing to deploy: the application has this code\n"
 numbers = itertools.count()
 
 
 class ProjectTest(WorldTest):
     def write(self, files, project=PROJECT):
-        self.run_source(WRITE % {f"{project}/{name}": textwrap.dedent(text)
+        """None deletes a file."""
+        self.run_source(WRITE % {f"{project}/{name}": text and textwrap.dedent(text)
                                  for name, text in files.items()}, "files")
 
-    def try_run(self, files, main="main.py", project=PROJECT):
+    def try_run(self, files, main="main.py", project=PROJECT, discard=()):
         """Returns the output, and whether it has failed. Its session has ended then."""
         self.write(files, project)
         name = f"run{next(numbers)}"
-        result = self.world.exec(f"__import__('eidolon').run('{project}/{main}')", name)
+        result = self.world.exec(
+            f"__import__('eidolon').run('{project}/{main}', discard={discard})", name)
         self.run_source(f"__import__('eidolon').stop('{name}')", "files")
         return result
 
@@ -35,10 +41,12 @@ class ProjectTest(WorldTest):
         self.assertFalse(has_failed, output)
         return output
 
-    def refused(self, files, words):
-        output, has_failed = self.try_run(files)
+    def refused(self, files, *phrases, **options):
+        output, has_failed = self.try_run(files, **options)
         self.assertTrue(has_failed, output)
-        self.assertIn(words, output)
+        for words in phrases:
+            self.assertIn(words, output)
+        return output
 
     def check(self, expression, expected=True):
         self.assertEqual(self.world.value(expression), repr(expected))

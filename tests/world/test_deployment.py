@@ -2,7 +2,7 @@
 
 import textwrap
 
-from projects import PROJECT, ProjectTest, application
+from projects import PROJECT, UNCHANGED, ProjectTest, application
 
 MAIN = "import shop\nif 'shop' not in root: root.shop = shop.Shop()\n"
 COUNT_SEARCHES = """
@@ -44,7 +44,7 @@ class SharingTest(ProjectTest):
         self.deploy({"shop.py": SHOP, "main.py": MAIN})
         self.run_source("root.shop.order(); root.shop.rates['tea'] = 95")
         self.assertEqual(self.deploy({"report.py": "import shop\nprint(shop.total)"},
-                                     main="report.py"), "1\n")
+                                     main="report.py"), UNCHANGED + "1\n")
         self.run_source("import pickle, shop")
         self.check("root.shop.order(), pickle.loads(pickle.dumps(root.shop)).orders[1] is "
                    "shop.State.OPEN", ((2, 2, 95, 19), True))
@@ -77,7 +77,7 @@ class SharingTest(ProjectTest):
         self.run_source("import shop")
         self.check("root.shop.order(), root.shop.callback(), type(root.other) is shop.Shop, "
                    "root.shop.orders[1] is shop.State.OPEN", ((2, 2, 95, 21), "new", True, True))
-        self.assertEqual(self.deploy({}), "")
+        self.assertEqual(self.deploy({}), UNCHANGED)
 
     def test_byte_code_is_adopted_with_its_variables(self):
         self.deploy({"shop.py": SHOP.replace("eidolon.application()", ""), "main.py": MAIN})
@@ -104,7 +104,7 @@ class SharingTest(ProjectTest):
     def test_module_that_is_run_stays_whole(self):
         source = SHOP + "log = []\nif __name__ == '__main__': print(log)"
         self.deploy({"shop.py": source, "main.py": MAIN + "shop.log.append(1)"})
-        self.assertEqual(self.deploy({}, main="shop.py"), "[1]\n")
+        self.assertEqual(self.deploy({}, main="shop.py"), UNCHANGED + "[1]\n")
         self.check("__import__('shop').log", [1])
 
     def test_statements_before_the_classes_see_the_name_and_arguments_of_the_program(self):
@@ -119,7 +119,7 @@ class SharingTest(ProjectTest):
         self.deploy({"shop.py": SHOP, "main.py": MAIN})
         self.run_source("root.shop.order()")
         files = {"shop.py": SHOP.replace("old", "new"), "main.py": MAIN}
-        self.deploy(files, project="/programs/unrelated-3c4d")
+        self.deploy(files, project="/programs/unrelated-3c4d", discard=["shop"])
         self.check("root.shop.name()", "old")
         self.deploy(files, project="/programs/shop-5e6f")
         self.check("root.shop.name(), root.shop.order()[0]", ("new", 2))
@@ -127,7 +127,7 @@ class SharingTest(ProjectTest):
     def test_classes_in_the_file_of_the_program(self):
         source = SHOP + "if 'shop' not in root: root.shop = Shop()\nprint(root.shop.order())\n"
         self.assertEqual(self.deploy({"main.py": source}), "(1, 1, 80, 19)\n")
-        self.assertEqual(self.deploy({}), "(2, 2, 80, 19)\n")
+        self.assertEqual(self.deploy({}), UNCHANGED + "(2, 2, 80, 19)\n")
         self.assertEqual(self.deploy({"main.py": source.replace("19", "21")}),
                          "deployed main.py: TAX assigned again\n(3, 3, 80, 21)\n")
 
@@ -389,11 +389,6 @@ class DeploymentTest(ProjectTest):
         self.assertIn("(2, 2, 80, 19)", self.deploy(files))
         self.assertIn("(3, 3, 80, 21)", self.deploy({"shop.py": SHOP.replace("19", "21")}))
 
-    def test_deleted_module_with_classes_is_reported(self):
-        self.deploy({"shop.py": SHOP, "main.py": MAIN})
-        self.run_source(f"import os; os.rename('{PROJECT}/shop.py', '{PROJECT}/store.py')")
-        self.assertIn("shop has no file any more", self.deploy({"main.py": "import store"}))
-
     def test_registered_functions_and_closures_have_the_new_code_once(self):
         source = application("""
             routes = []
@@ -467,6 +462,7 @@ class DeploymentTest(ProjectTest):
 
     def test_project_that_is_no_application_any_more_says_so(self):
         self.deploy({"shop.py": SHOP, "main.py": MAIN})
-        output = self.deploy({"shop.py": "class Shop: pass"})
+        self.refused({"shop.py": "class Shop: pass"}, "no longer uses", "--discard shop")
+        output = self.deploy({}, discard=["shop"])
         self.assertIn(f"{PROJECT} no longer uses", output)
         self.check("root.shop.name()", "old")

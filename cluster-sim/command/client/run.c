@@ -17,10 +17,10 @@
 #include "cluster-sim/command/base/child.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
-#include "cluster-sim/command/base/names.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
 #include "cluster-sim/command/client/input_limit.h"
+#include "cluster-sim/command/client/python_text.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/run_changes.h"
 #include "cluster-sim/command/client/run_directory.h"
@@ -31,6 +31,7 @@
 #include "cluster-sim/command/client/tar_write.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/compat/micropython.h"
+#include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/disk/boot_config.h"
 
@@ -38,6 +39,8 @@ static const struct command_option watch_option = {
     "--watch", .help = "restart the program when a file changes"};
 static const struct command_option alone_option = {
     "--alone", .help = "give a Python program its own process, outside the shared interpreter"};
+static const struct command_option dry_run_option = {
+    "--dry-run", .help = "try the deployment in a temporary copy, and print what it would do"};
 
 enum {
     SESSION_BYTES_MAX = 24, /* of a session's name: `-2` fits behind it */
@@ -61,10 +64,12 @@ struct program {
     struct round *round;
     char **arguments;
     int argument_count;
-    bool is_large; /* its directory is */
-    bool watched;  /* it restarts when a file changes */
-    bool is_linux; /* a program of the system runs it, and no session's Python */
-    bool alone;    /* the world's Python, but in a process of its own */
+    const struct arguments *discards; /* the command's, if it has `--discard`; or NULL */
+    bool is_trial;                    /* `cluster` is a temporary copy */
+    bool is_large;                    /* its directory is */
+    bool watched;                     /* it restarts when a file changes */
+    bool is_linux;                    /* a program of the system runs it, and no session's Python */
+    bool alone;                       /* the world's Python, but in a process of its own */
 };
 
 static bool is_in_session(const struct program *program)
@@ -137,7 +142,8 @@ static enum outcome bring(const struct program *program)
                                   .name = program->name,
                                   .place = program->place,
                                   .filter = choose_filter(program),
-                                  .as_tar = has_system(program)};
+                                  .as_tar = has_system(program),
+                                  .is_trial = program->is_trial};
     TRY(remote_open(&remote, program->cluster, "run"));
     enum outcome outcome = run_changes_choose(&remote, &tree);
     if (outcome == OUTCOME_OK) {
@@ -150,28 +156,11 @@ static enum outcome bring(const struct program *program)
 
 /* --- Python for the world --- */
 
-/* `text` as a Python literal. Bytes that are not UTF-8 become surrogates, as in sys.argv. */
-static void write_literal(FILE *source, const char *text)
-{
-    fputc('\'', source);
-    for (size_t bytes; *text != 0; text += bytes == 0 ? 1 : bytes) {
-        bytes = name_character_bytes(text);
-        if (bytes == 0) {
-            fprintf(source, "\\udc%02x", (unsigned char)*text);
-        } else if (*text == '\'' || *text == '\\' || (unsigned char)*text < ' ') {
-            fprintf(source, "\\x%02x", (unsigned char)*text);
-        } else {
-            (void)fwrite(text, 1, bytes, source);
-        }
-    }
-    fputc('\'', source);
-}
-
 static void write_path(FILE *source, const struct program *program)
 {
     char path[sizeof program->place + NAME_MAX + 8];
     (void)snprintf(path, sizeof path, "/%s/%s", program->place, program->name);
-    write_literal(source, path);
+    python_write_literal(source, path);
 }
 
 /* What runs the program, as Python; to be freed. NULL: no memory. */
@@ -183,11 +172,24 @@ static char *write_source(const struct program *program)
     if (source == NULL) {
         return NULL;
     }
-    fprintf(source, "__import__('eidolon').%s(", program->alone ? "run_alone" : "run");
+    if (program->is_trial || program->discards != NULL) {
+        fputs("if not __import__('eidolon').run.__kwdefaults__: raise SystemExit('run failed: "
+              "--dry-run and --discard need the Python of this release; first run `object "
+              "upgrade`')\n",
+              source);
+    }
+    fputs(program->is_trial ? "__import__('_sessions').imports.own_part('launch').rehearse("
+          : program->alone  ? "__import__('eidolon').run_alone("
+                            : "__import__('eidolon').run(",
+          source);
     write_path(source, program);
     for (int at = 0; at < program->argument_count; at++) {
         fputs(", ", source);
-        write_literal(source, program->arguments[at]);
+        python_write_literal(source, program->arguments[at]);
+    }
+    if (program->discards != NULL) {
+        fputs(", discard=", source);
+        python_write_discards(source, program->discards);
     }
     fputs(")", source);
     fclose(source);
@@ -278,6 +280,43 @@ static enum outcome run_once(const struct program *program)
     return execute(program);
 }
 
+struct trial {
+    struct script script;
+    struct program *program;
+};
+
+/* Not even the files reach the world itself. */
+static enum outcome try_in_copy(void *context)
+{
+    struct trial *trial = context;
+    trial->program->cluster = &trial->script.copy.cluster;
+    TRY(bring(trial->program));
+    char *source = write_source(trial->program);
+    if (source == NULL) {
+        return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
+    }
+    struct exec_request request = {.cluster = trial->program->cluster,
+                                   .what = "run",
+                                   .target = trial->script.session,
+                                   .source = source,
+                                   .bytes = strlen(source)};
+    const enum outcome outcome = exec_send(&request);
+    free(source);
+    return outcome;
+}
+
+static enum outcome run_dry(struct cluster *cluster, struct program *program)
+{
+    static struct trial trial;
+    trial = (struct trial){
+        .script = {.cluster = cluster, .what = "run --dry-run", .session = "eidolon-dry-run"},
+        .program = program};
+    progress("trying the deployment in a temporary copy of the world");
+    const enum outcome outcome = script_with_copy(&trial.script, try_in_copy, &trial);
+    script_end(&trial.script);
+    return outcome;
+}
+
 static volatile sig_atomic_t interrupted;
 
 static void on_interrupt(int number)
@@ -334,7 +373,7 @@ static enum outcome end_round(const struct program *program, pid_t child)
     return outcome;
 }
 
-static enum outcome run_and_watch(const struct program *program)
+static enum outcome run_and_watch(struct program *program)
 {
     enum outcome outcome = OUTCOME_OK;
     struct sigaction action = {.sa_handler = on_interrupt};
@@ -357,6 +396,7 @@ static enum outcome run_and_watch(const struct program *program)
             fflush(stdout);
             _exit((int)outcome);
         }
+        program->discards = NULL;         /* a later loss is another one */
         sigaction(SIGINT, &action, NULL); /* the child hands Ctrl-C on to the program */
         again = watch(program, mark, &child, &outcome);
         if (again) {
@@ -463,6 +503,20 @@ static enum outcome choose_runner(struct program *program)
     return outcome;
 }
 
+static enum outcome check_deployment_options(const struct program *program)
+{
+    if (program->is_trial && program->watched) {
+        return outcome_fail(OUTCOME_USAGE, "--dry-run and --watch exclude each other");
+    }
+    const bool can_deploy = has_system(program) && is_in_session(program);
+    return can_deploy || (!program->is_trial && program->discards == NULL)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_USAGE,
+                              "%s is only for deployments, and `%s` does not run in the world's "
+                              "shared Python",
+                              program->is_trial ? "--dry-run" : "--discard", program->name);
+}
+
 /* The outcome is the program's exit status. */
 static enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -478,8 +532,14 @@ static enum outcome run_program(struct cluster *cluster, const struct arguments 
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
     program.watched = arguments_has(arguments, &watch_option);
+    program.is_trial = arguments_has(arguments, &dry_run_option);
+    program.discards = arguments_repeated(arguments, &discard_option, 0) != NULL ? arguments : NULL;
+    TRY(check_deployment_options(&program));
     choose_place(&program);
     choose_extent(&program);
+    if (program.is_trial) {
+        return run_dry(cluster, &program);
+    }
     return program.watched ? run_and_watch(&program) : run_once(&program);
 }
 
@@ -491,8 +551,9 @@ const struct command cmd_run = {
                "the program has changed. The program gets a session of its own and keeps running "
                "if its terminal closes. Options go before FILE: all that follows FILE is passed "
                "to the program. If the directory is an application whose files have changed, this "
-               "takes a restore point, and deploys all of them or none.",
-    .options = {&watch_option, &alone_option},
+               "takes a restore point, and deploys all of them or none. It refuses a "
+               "deployment that would lose data, and names the loss.",
+    .options = {&watch_option, &alone_option, &dry_run_option, &discard_option},
     .example = "run demo --watch server.py --port 8080",
     .with = run_program,
 };

@@ -1,5 +1,6 @@
 #include "cluster-sim/command/client/run_changes.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +16,11 @@
 #include "include/world/container_edits.h"
 #include "objects/programs/file_stream/walk.h"
 
-/* A record has "MODE CHECKSUM BYTES:NAME" and a NUL for each file, in hexadecimal. */
+/* A record has "MODE CHECKSUM BYTES:NAME" and a NUL for each file, in hexadecimal. DELETED
+ * precedes the colon if the workstation no longer has the file; deployments read that
+ * (objects/python/applications/applications.py). */
 #define RECORD_DIRECTORY "var/lib/eidolon/run/"
+#define DELETED " deleted"
 #define RECORD_STATE "%x %llx %llx"
 
 enum {
@@ -311,7 +315,8 @@ static enum outcome decide(void)
             needs_undo |= compare(file) == CONTAINER_EDIT_CONFLICTS;
         }
     }
-    return needs_undo ? run_undo_keep_source(choice.remote->cluster) : OUTCOME_OK;
+    return needs_undo && !choice.tree->is_trial ? run_undo_keep_source(choice.remote->cluster)
+                                                : OUTCOME_OK;
 }
 
 static void forget_choice(void)
@@ -357,6 +362,19 @@ bool run_changes_include_program(void)
 
 /* --- The new record --- */
 
+static bool is_marked_deleted(const char *name)
+{
+    const char *state = json_string_value(json_object_get(choice.record, name));
+    return state != NULL && strstr(state, DELETED) != NULL;
+}
+
+static bool is_deleted(const char *name)
+{
+    char path[2 * PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/%s", choice.tree->directory, name);
+    return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
 /* Files that were not compared stay in it: another program of a large directory may need them.
  * False: the world has this record. */
 static bool write_record(FILE *text)
@@ -369,12 +387,17 @@ static bool write_record(FILE *text)
         (void)fprintf(text, RECORD_STATE ":%s%c", after->state.mode, after->state.checksum,
                       after->bytes, file->name, 0);
         is_new |= after->state.mode != file->before.state.mode ||
-                  after->state.checksum != file->before.state.checksum;
+                  after->state.checksum != file->before.state.checksum ||
+                  is_marked_deleted(file->name);
         json_object_del(choice.record, file->name);
     }
     json_object_foreach (choice.record, name, state) {
         if (ftell(text) < FORMER_BYTES_MAX) {
-            (void)fprintf(text, "%s:%s%c", json_string_value(state), name, 0);
+            const struct version former = recorded_version(name);
+            const bool is_gone = is_deleted(name);
+            (void)fprintf(text, RECORD_STATE "%s:%s%c", former.state.mode, former.state.checksum,
+                          former.bytes, is_gone ? DELETED : "", name, 0);
+            is_new |= is_gone != is_marked_deleted(name);
         }
     }
     return is_new;

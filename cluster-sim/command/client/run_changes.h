@@ -17,6 +17,7 @@ struct run_tree {
     const char *place;       /* the directory's path in the world, without the first slash */
     transfer_filter *filter; /* NULL: only the program */
     bool as_tar; /* tar_write.h copies it, which makes the program executable, and follows loops */
+    bool is_trial; /* the world is a temporary copy, which needs no undo point */
 };
 
 /* `remote` and `tree` are borrowed until the last call for this choice. */

@@ -8,7 +8,7 @@ from typing import Any
 import eidolon
 from rooms import Room
 
-eidolon.application()
+eidolon.application("hotel")
 
 NIGHTS_MAX = 30
 numbers = itertools.count(1)

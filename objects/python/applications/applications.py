@@ -1,27 +1,33 @@
 """Applications: projects whose modules exist once, for all sessions and calls.
 
 A project is one if its source uses `eidolon.update` or `eidolon.application`. Its modules are
-imported from the sources of its last deployment, whatever has become of the files since."""
+imported from the sources of its last deployment, whatever has become of the files since. Projects
+with the same name are one application."""
 
 from __future__ import annotations
 
 import ast
+import functools
 import os
 import re
 import sys
 import weakref
 from collections.abc import Iterable
-from types import CodeType, ModuleType
+from types import ModuleType
 from typing import Any
 
 import _world
 
-from _sessions import adoption, deployment, imports, modules, revision, statements, update
+from _sessions import adoption, deployment, imports, modules, revision, state, statements, update
+from _sessions.plan import Plan
 from _sessions.statements import File
 
 Source = tuple[str, bytes]
 
 NEVER_SHARED = ("__main__", "control", "multiprocessing", "unittest")  # they belong to a session
+RUN_RECORDS = "/var/lib/eidolon/run"
+NAMES_CACHED = 16
+DELETED = b"# deleted\n"  # the source of such a module during its deployment
 
 by_project: dict[str, Application] = {}
 
@@ -48,21 +54,61 @@ def is_application(sources: dict[str, Source], text: bytes) -> bool:
                for one in (text, *(source[1] for source in sources.values())))
 
 
-def class_names(sources: dict[str, Source]) -> set[tuple[str, bytes]]:
-    return {(name, found) for name, (_, text) in sources.items()
+@functools.lru_cache(NAMES_CACHED)
+def declared_name(text: bytes) -> str:
+    try:
+        nodes = list(ast.walk(ast.parse(text)))
+    except (SyntaxError, ValueError):
+        return ""
+    words = [word for one in nodes if type(one) is ast.Call
+             and ast.unparse(one.func).rpartition(".")[2] == "application"
+             for word in (*one.args, *(keyword.value for keyword in one.keywords))]
+    is_text = words and type(words[0]) is ast.Constant and type(words[0].value) is str
+    return words[0].value if is_text and uses(text, "application") else ""  # type: ignore[attr-defined]
+
+
+def name_in(sources: dict[str, Source], text: bytes) -> str:
+    """That of `eidolon.application("NAME")`, or an empty one."""
+    texts = [one for one in (text, *(source[1] for source in sources.values()))
+             if re.search(rb"application\(\s*[^\s)]", one)]
+    names = sorted(set(filter(None, map(declared_name, texts))))
+    if len(names) > 1:
+        raise ValueError(f"a project has one name, but its files give it {' and '.join(names)}")
+    return names[0] if names else ""
+
+
+def class_names(sources: dict[str, Source]) -> set[tuple[str, str]]:
+    return {(name, found.decode()) for name, (_, text) in sources.items()
             for found in re.findall(rb"(?m)^class +(\w+)", text)}
 
 
 def find(project: str, text: bytes) -> Application | None:
     """For a project that has none so far. `text`: of the file that is about to run."""
-    sources = modules.read_project(project)
+    sources = modules.read_project(project, deleted_files(project))
     if not is_application(sources, text):
         return None
-    for other in by_project.values():
-        if modules.is_same_place(other.project, project) and (
-                class_names(other.sources) & class_names(sources)):
-            return by_project.setdefault(project, other)
-    return by_project.setdefault(project, Application(project, sources))
+    name = name_in(sources, text)
+    others = sorted(by_project.values(), key=lambda one: one.name != name)
+    same = next((one for one in others if one.is_same(name, project, sources)), None)
+    return by_project.setdefault(project, same or Application(project, sources, name))
+
+
+def forget_unused(project: str) -> None:
+    """Its source may name another application by now."""
+    if project in by_project and by_project[project].is_unused():
+        del by_project[project]
+
+
+def deleted_files(project: str) -> set[str]:
+    """Those that `eidolon run` has copied, and that the workstation no longer has
+    (cluster-sim/command/client/run_changes.c)."""
+    try:
+        with open(RUN_RECORDS + project, "rb") as file:
+            entries = [entry.partition(b":") for entry in file.read().split(b"\0")]
+    except OSError:
+        return set()
+    return {f"{project}/{os.fsdecode(name)}" for facts, _, name in entries
+            if facts.endswith(b" deleted")}
 
 
 def sources_with(name: str) -> dict[str, Source]:
@@ -77,9 +123,8 @@ def sources_with(name: str) -> dict[str, Source]:
 def register(application: Application, replaces: bool) -> bool:
     """One that has moved here. False: its project has one already, which stays."""
     others = [project for project, one in by_project.items() if one is not application
-              and modules.is_same_place(project, application.project)
               and (project == application.project
-                   or class_names(one.sources) & class_names(application.sources))]
+                   or one.is_same(application.name, application.project, application.sources))]
     if replaces or not others:
         by_project.update(dict.fromkeys([application.project, *others], application))
     return replaces or not others
@@ -100,7 +145,8 @@ def is_due(path: str) -> bool:
     if application is None:
         return False
     sources = application.read(modules.project_of_script(path), path, text)
-    return bool(application.changes(sources) or adoption.find_copies(application, sources))
+    return bool(not application.is_meant(sources, text) or application.changes(sources)
+                or adoption.find_copies(application, sources))
 
 
 def tests_name(node: Any) -> bool:
@@ -160,12 +206,12 @@ def is_library(top: str, module: object) -> bool:
 
 
 class Application(modules.Program):  # type: ignore[misc]
-    def __init__(self, project: str, sources: dict[str, Source]) -> None:
+    def __init__(self, project: str, sources: dict[str, Source], name: str = "") -> None:
         super().__init__()
-        self.project, self.sources = project, sources
+        self.project, self.sources, self.name = project, sources, name
+        self.initial: dict[str, Any] = {}  # see `state`
         self.scripts: set[str] = set()  # modules that are the beginnings of programs' files
         self.functions: weakref.WeakSet[Any] = weakref.WeakSet()  # that its statements have made
-        self.deleted: set[str] = set()  # modules with classes whose files are gone
         self.is_run = False  # by `eidolon run`, which copies its files one by one
         directory = os.path.dirname(project)
         self.use_path([directory if directory in modules.COLLECTIONS else project, "/lib",
@@ -175,6 +221,30 @@ class Application(modules.Program):  # type: ignore[misc]
         return {name: module for name, module in list(self.modules.items())
                 if name in self.sources and getattr(module, "__program__", None) is self
                 and not getattr(module.__spec__, "_initializing", False)}
+
+    # --- Which project it is
+
+    def title(self) -> str:
+        """Its name, or else that of its directory on the workstation."""
+        return self.name or os.path.basename(modules.without_hash(self.project))
+
+    def is_unused(self) -> bool:
+        return not self.is_run and self.sources.keys().isdisjoint(self.modules)
+
+    def is_same(self, name: str, project: str, sources: dict[str, Source]) -> bool:
+        """Whether it is the application of another directory, too."""
+        if name and self.name:
+            return name == self.name
+        return (name == self.title() or modules.is_same_place(self.project, project)) and bool(
+            class_names(self.sources) & class_names(sources))
+
+    def is_meant(self, sources: dict[str, Source], text: bytes) -> bool:
+        """Whether its own directory still means it. One without a name can take a free one."""
+        name = name_in(sources, text)
+        is_taken = any(one.is_same(name, "", sources) for one in by_project.values()
+                       if one is not self and name)
+        return is_application(sources, text) and (
+            name in ("", self.name) or not self.name and not is_taken)
 
     # --- Importing
 
@@ -192,6 +262,8 @@ class Application(modules.Program):  # type: ignore[misc]
     def finish_import(self, names: dict[str, Any]) -> None:
         super().finish_import(names)
         self.functions.update(revision.functions_of(names, names))
+        if (module := self.modules.get(names["__name__"])) is not None and vars(module) is names:
+            state.record(self, module, has_moved=self.deployment is not None)
 
     def follow_session(self) -> None:
         """Its modules see the path and the arguments of the program that runs."""
@@ -212,21 +284,25 @@ class Application(modules.Program):  # type: ignore[misc]
     # --- Deploying
 
     def read(self, project: str, script: str = "", text: bytes = b"") -> dict[str, Source]:
-        """The present files. `script`: the one that is about to run, with this text."""
-        sources = modules.read_project(project)
+        """The present files. `script`: the one that is about to run, with this text. For that, a
+        module whose file was deleted is empty."""
+        deleted = deleted_files(project)
+        sources, loaded = modules.read_project(project, deleted), self.loaded()
         for name in self.sources.keys() - sources.keys():
             path = self.sources[name][0].replace(self.project, project, 1)
-            try:
+            if path not in deleted and os.path.isfile(path):
                 with open(path, "rb") as file:
                     sources[name] = path, file.read()
-            except OSError:
+            elif not script or not path.startswith(project + "/"):
                 sources[name] = self.sources[name]
+            elif name in loaded:
+                sources[name] = path, DELETED
         if has_classes(text):
             name = name_of_script(script)
             sources[name] = script, text
             if name not in self.loaded():  # one that was imported stays a whole module
                 self.scripts.add(name)
-        for name in self.scripts & sources.keys():
+        for name in [one for one in self.scripts & sources.keys() if sources[one][1] != DELETED]:
             part = split_script(File(*sources[name]), self.classes_of(name))[0]
             sources[name] = sources[name][0], part
         return sources
@@ -235,14 +311,19 @@ class Application(modules.Program):  # type: ignore[misc]
         names = getattr(self.modules.get(module), "__dict__", {})
         return [cls.__qualname__ for cls in modules.classes_in(names, module)]
 
-    def report_deleted(self, project: str) -> None:
-        """Once for each file, since a renamed one would leave its objects behind unnoticed."""
-        deleted = {name for name in self.loaded() if self.classes_of(name) and not os.path.exists(
-            self.sources[name][0].replace(self.project, project, 1))}
-        for name in sorted(deleted - self.deleted):
-            say(f"{name} has no file any more, so its objects keep their code; to move its "
-                "classes, keep the file with `from NEW_MODULE import CLASS`")
-        self.deleted = deleted
+    def check_deleted(self, text: bytes) -> None:
+        """Within a deployment. `text`: of the file that is about to run."""
+        deleted = [name for name, source in self.sources.items() if source[1] == DELETED]
+        importers = {name: (self.sources[name][1], module.__package__ or "")
+                     for name, module in self.loaded().items()} | {"the program": (text, "")}
+        for name in deleted:
+            for title, (source, package) in importers.items():
+                if may_import([source], name) and any(
+                        name in revision.imported_by(one, package)
+                        for one in ast.walk(ast.parse(source)) if type(one) in statements.IMPORTS):
+                    self.deployment.plan.refuse(f"{name} has no file any more, but {title} imports "
+                                                "it", "Restore the file, or remove that import")
+            self.deployment.report[name].append("deleted")
 
     def changes(self, sources: dict[str, Source]) -> list[str]:
         """The modules that differ, of those that are imported or may be by a method."""
@@ -251,7 +332,8 @@ class Application(modules.Program):  # type: ignore[misc]
         return [name for name, source in sources.items() if source != self.sources.get(name)
                 and (name in loaded or may_import(texts, name))]
 
-    def deploy(self, sources: dict[str, Source]) -> dict[str, list[str]]:
+    def deploy(self, sources: dict[str, Source], plan: Plan | None = None,
+               text: bytes = b"") -> dict[str, list[str]]:
         """Returns what has changed, by module."""
         with update.exclusive():
             if self.deployment is not None:
@@ -264,7 +346,7 @@ class Application(modules.Program):  # type: ignore[misc]
                 self.sources = sources
                 return {}
             imports.own_part("alarms")
-            self.deployment = deployment.Deployment(self, sources)
+            self.deployment = deployment.Deployment(self, sources, plan)
             report: dict[str, list[str]] = self.deployment.report
 
             def work() -> None:
@@ -272,48 +354,21 @@ class Application(modules.Program):  # type: ignore[misc]
                     File(*sources[name])
                     report[name] = []
                 self.deployment.work()
+                self.check_deleted(text)
                 if copies:
                     adoption.Adoption(self.deployment).work(copies)
 
             try:
                 self.call(self.deployment.run, work, None if copies else self)
-            except SystemExit:  # which prints no note
-                say(f"a module has called sys.exit. {deployment.FAILURE}")
+            except SystemExit as leaving:  # which prints no note
+                say(" ".join(["a module has called sys.exit.", *leaving.__notes__]))
                 raise
             finally:
                 self.deployment = None
+            for name in [name for name, source in sources.items() if source[1] == DELETED]:
+                del sources[name], self.modules[name]
+                self.scripts.discard(name)
             return report
-
-    def run(self, path: str, text: bytes, names: dict[str, Any]) -> CodeType | None:
-        """Deploy before the calling session runs a file. Returns the code to run in its place."""
-        project = modules.project_of_script(path)
-        sources = self.read(project, path, text)
-        if not is_application(sources, text):
-            del by_project[project]
-            say(f"{project} no longer uses eidolon.application or eidolon.update, so nothing was "
-                "deployed: existing objects keep their code")
-            return None
-        self.is_run = True
-        self.follow_session()
-        for name, changes in self.deploy(sources).items():
-            title = self.sources[name][0].removeprefix(os.path.dirname(path) + "/")
-            say(f"deployed {title}{': ' * bool(changes)}{', '.join(changes)}")
-        self.report_deleted(project)
-        self.project = project
-        setattr(modules.current, "application", self)
-        lend(self.modules, sys.modules, lambda top, module: True)
-        if not has_classes(text):
-            return None
-        self.share(name := name_of_script(path))
-        names.update(item for item in vars(sys.modules[name]).items() if item[0][:2] != "__")
-        file = File(path, text)
-        rest = [node for node in file.nodes if tests_name(node)]
-        if name in self.scripts:
-            rest = split_script(file, self.classes_of(name))[1]
-        if split := split_variables(file, rest):
-            say(f"{os.path.basename(path)}: the code after its classes has its own copy of "
-                f"{', '.join(sorted(split))}; use an attribute of a class or of a module instead")
-        return file.compile(rest)  # type: ignore[no-any-return]
 
 
 for method in Application.execute, Application.share:  # tracebacks leave these out

@@ -20,6 +20,7 @@ from typing import Any
 from _sessions import applications, compat, heap, imports, modules, redefinition, revision
 from _sessions import statements, tree, values
 from _sessions.heap import MISSING, Private
+from _sessions.state import put_cell
 from _sessions.statements import File
 
 DECLARATIONS = (ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign, ast.Pass, ast.ClassDef,
@@ -90,7 +91,7 @@ def assign_enclosed(holder: Any, name: str, state: dict[tuple[str, str], Any]) -
                 setattr(function, part, state[code.co_qualname, part])
         for variable, cell in zip(code.co_freevars, function.__closure__ or ()):
             if (code.co_qualname, variable) in state:
-                cell.cell_contents = state[code.co_qualname, variable]
+                put_cell(holder, variable, cell, state[code.co_qualname, variable])
 
 
 def track(program: Any, function: Any) -> None:
@@ -214,7 +215,15 @@ class Rebuild:
                              lambda: file.run([node], names), names)
         if names.get("open") is open_without_loss:
             del names["open"]
+        if self.description["project"] and "initial" not in self.description["attributes"]:
+            self.forget_first_values(file, name, scalars)
         self.program.finish_import(names)
+
+    def forget_first_values(self, file: File, module: str, scalars: dict[str, Any]) -> None:
+        """Those whose statements have not run, and that a function may have changed, hold data."""
+        skipped = statements.assigned_by([one for one in file.nodes if is_needless(one, scalars)])
+        for name in skipped and skipped & file.globals_of_functions(file.nodes, "STORE_GLOBAL"):
+            self.program.initial[f"{module}.{name}"] = None
 
     def attempt(self, module: str, line: int, function: Any, *arguments: object) -> None:
         try:

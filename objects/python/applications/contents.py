@@ -20,7 +20,6 @@ from _sessions import heap
 Digest = tuple[int, bytes]  # the number of parts, and their hash
 
 PARTS_MAX = 100_000
-IMMUTABLE_TYPE = 1 << 8
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 SYSTEM_PACKAGES = sys.stdlib_module_names | {"_sessions", "_rpc", "control", "desktop"}
 # Their objects are tools, whose state is no data.
@@ -36,7 +35,7 @@ def is_users(cls: type) -> bool:
 
 def is_native(cls: type) -> bool:
     """Whether its instances have state in C, beside their attributes."""
-    return any(base.__flags__ & (heap.HEAP_TYPE | IMMUTABLE_TYPE) != heap.HEAP_TYPE
+    return any(base.__flags__ & (heap.HEAP_TYPE | heap.IMMUTABLE_TYPE) != heap.HEAP_TYPE
                or type(vars(base).get("__new__")) is types.BuiltinFunctionType
                for base in cls.__mro__[:-1])
 

@@ -15,8 +15,8 @@ from collections.abc import Callable, Iterator
 from types import FunctionType, ModuleType
 from typing import Any
 
-from _sessions import (applications, arrival, classes, heap, modules, redefinition, revision,
-                       snapshot, statements, values)
+from _sessions import (applications, arrival, classes, contents, heap, modules, redefinition,
+                       revision, snapshot, statements, values)
 from _sessions.heap import MISSING
 from _sessions.revision import member_at
 from _sessions.statements import File
@@ -89,6 +89,8 @@ def enclosed_state(value: object, can_go: CanGo) -> dict[tuple[str, str], Any]:
 def is_changeable(value: object) -> bool:
     cls = type(value)
     is_users = not callable(value) and modules.program_of_class(cls) is not None
+    if cls in contents.METHODS or cls is functools.partial:  # such as `count(1).__next__`
+        return any(map(is_changeable, value.args if cls is functools.partial else [value.__self__]))
     return is_users or cls is itertools.count or heap.container_type(cls) is not None
 
 
@@ -127,7 +129,8 @@ class Departure:
             "unfinished": [name for name, module in self.live.items()
                            if getattr(module.__spec__, "_initializing", False)],
             "attributes": {name: vars(program)[name] for name in (
-                "script", "application", "scripts", "is_run") if name in vars(program)},
+                "script", "application", "scripts", "is_run", "name", "initial")
+                if name in vars(program)},
             "borrowed": {name: module for name, module in list(program.modules.items())
                          if getattr(module, "__program__", program) not in (program, None)
                          and isinstance(module.__program__, applications.Application)

@@ -1,21 +1,27 @@
 """Brings the modules of a running application to new sources, all of them or none.
 
 A module comes after those that it imports (`revision`). Instances are converted last, when all
-code is new."""
+code is new. What it would lose goes into its `plan`, which is checked before the conversions and
+after them; a refusal is undone like a failure."""
 
 from __future__ import annotations
 
 import _thread
 import collections
+import contextlib
+import re
 from types import ModuleType
 from typing import Any
 
-from _sessions import classes, heap, imports, modules, redefinition, revision, statements, update
+from _sessions import attributes, effects, heap, imports, modules, pending, redefinition, revision
+from _sessions import state, statements, update
 from _sessions.heap import MISSING, Private
+from _sessions.plan import Plan
 from _sessions.statements import File
 
 FAILURE = "Nothing was deployed: the application has its previous code."
-TABLE_ITEMS_MAX = 10_000  # of a variable whose items an undo restores
+TABLE_ITEMS_MAX = 10_000  # of a variable in which decorators may register things
+ACTORS_MAX = 5  # that a failure names
 CONTAINERS = (list, dict, set, collections.defaultdict, collections.Counter,
               collections.OrderedDict, collections.deque)
 
@@ -36,8 +42,9 @@ def restore_class(cls: type, _: None, __: None, saved: dict[str, Any]) -> None:
 
 
 class Deployment(update.Transaction):  # type: ignore[misc]
-    def __init__(self, application: Any, sources: dict[str, Any]) -> None:
+    def __init__(self, application: Any, sources: dict[str, Any], plan: Plan | None = None) -> None:
         super().__init__(FAILURE)
+        self.plan = plan or Plan()
         self.application, self.old_sources, self.sources = application, application.sources, sources
         self.thread = _thread.get_ident()
         self.waiting = application.loaded()
@@ -51,9 +58,32 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         self.leaving: dict[Any, tuple[str, dict[str, Any]]] = {}  # see `note_leaving`
         self.moved: set[tuple[str, str]] = set()  # those of them that have arrived, by name
         self.report: dict[str, list[str]] = collections.defaultdict(list)  # by module
+        self.effects = effects.Effects(self)
+        self.survey: Any = None  # made when the calls are paused
+        self.shapes: dict[int, attributes.Shape] = {}  # of the `known` classes, as they were
+        self.cancelled: list[Any] = []  # tasks
+        self.has_surveyed = False
+
+    def pause(self, stack: contextlib.ExitStack, server: Any, program: object) -> None:
+        """Before a conversion, the calls that await may end. `pending` examines those that stay."""
+        def marks_of(sources: dict[str, Any]) -> list[Any]:
+            return [re.findall(rb"__version__.*|__upgrade__", sources[name][1])
+                    for name in self.waiting if self.sources[name] != self.old_sources[name]]
+
+        if marks_of(self.sources) != marks_of(self.old_sources):
+            with contextlib.suppress(TimeoutError):
+                stack.enter_context(server.paused(drains=True, program=program))
+        try:
+            super().pause(stack, server, program)
+        except TimeoutError as error:
+            error.add_note(FAILURE)
+            raise
 
     def work(self) -> None:
         application = self.application
+        self.survey = state.Survey(application)
+        self.shapes = {key: attributes.Shape(cls) for key, cls in self.known.items()}
+        redefinition.assign(self, application, "initial", application.initial)
         redefinition.assign(self, application, "sources", self.sources)
         redefinition.assign(self, application, "turns", dict(application.turns))
         for module in self.waiting.values():
@@ -61,8 +91,16 @@ class Deployment(update.Transaction):  # type: ignore[misc]
             self.note_leaving(module.__name__, vars(module))
         self.swaps += [(restore_class, cls, None, dict(vars(cls)), None)
                        for cls in self.known.values()]
-        while self.waiting:
-            self.visit(next(iter(self.waiting)))
+        with self.effects.watching():
+            while self.waiting:
+                self.visit(next(iter(self.waiting)))
+        self.survey.compare(self)
+        self.has_surveyed = True
+
+    def before_statement(self, node: Any, names: dict[str, Any]) -> None:
+        if self.survey is not None:
+            self.survey.note_statement(node, names)
+            self.effects.before_statement(node, names)
 
     def save(self, module: ModuleType) -> None:
         names = vars(module)
@@ -100,23 +138,55 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         """Its first import."""
         self.fresh[module.__name__] = module
         revision.Revision(self, vars(module), File("", b"")).apply()
+        if self.has_surveyed:
+            state.record(self.application, module)
 
     def convert(self) -> None:
-        super().convert()
+        if converting := [one for one in self.updates if one.conversions and one.objects]:
+            pending.check_calls(self, converting)
+            self.plan.check()
+            self.effects.before_conversions(converting)
+        with self.effects.watching():
+            super().convert()
         for one in self.updates:
             if one.converted_count:
                 self.report[one.new.__module__].append(
                     f"{one.new.__qualname__}: {one.converted_count} converted")
+        self.check_removed()
+        self.check_attributes()
+        pending.check_alarms(self)
+        self.plan.check()
+        for cls in self.revised_classes():
+            update.check_other_interpreters(cls)
+            self.records += update.read_records(cls)
+
+    def check_removed(self) -> None:
         if self.removed:
             self.has_collected = False
             self.collect()
         for cls in self.removed:
+            name, module = cls.__name__, cls.__module__
             if cls not in update.retired and heap.instances(heap.subclasses([cls])):
-                raise classes.refusal(cls, f"{cls.__module__} no longer defines it, but it has "
-                                      f"instances. To rename it, write `{cls.__name__} = NEW_NAME`")
-        for cls in self.revised_classes():
-            update.check_other_interpreters(cls)
-            self.records += update.read_records(cls)
+                self.plan.refuse(
+                    f"{module}.{name} would be deleted, but it has instances",
+                    f"To rename or move it, deploy once with `{name} = NEW_NAME` or `from "
+                    f"NEW_MODULE import {name}` in {self.old_sources[module][0].rpartition('/')[2]}")
+
+    def check_attributes(self) -> None:
+        successors = {id(cls): one.new for one in self.updates for cls in one.old}
+        for key, shape in self.shapes.items():
+            attributes.check(self, successors.get(key, self.known[key]), shape)
+        for one in self.updates:
+            for cls in one.old if one.objects else ():
+                if id(cls) not in self.shapes:  # a copy's
+                    attributes.check(self, one.new, attributes.Shape(cls))
+
+    def notes_of_failure(self) -> list[str]:
+        actors = ", ".join(self.effects.actors[:ACTORS_MAX]) + ", ..." * (
+            len(self.effects.actors) > ACTORS_MAX)
+        return [self.note] if update.is_trial else [
+            *super().notes_of_failure(),
+            actors and f"Files and connections keep anything that these have written: {actors}."]
 
     def revised_classes(self) -> list[type]:
         return [cls for name, module in self.application.loaded().items() if name in self.report
@@ -131,6 +201,8 @@ class Deployment(update.Transaction):  # type: ignore[misc]
     def finish(self) -> None:
         super().finish()
         update.retired |= self.removed
+        for task in self.cancelled:
+            task.get_loop().call_soon(task.cancel, "a deployment has discarded it")
         for module in self.application.loaded().values():
             modules.mark_classes(vars(module))
         values: Any = imports.shared.get("_sessions.values")

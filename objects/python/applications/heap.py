@@ -18,7 +18,7 @@ from typing import Any
 REFERRERS_MAX = 64  # gc.get_referrers compares each reference with each of its arguments
 COLLECTION_WAIT_S = 10
 COLLECTION_RETRY_S = 0.001
-HEAP_TYPE = 1 << 9
+IMMUTABLE_TYPE, HEAP_TYPE = 1 << 8, 1 << 9
 MISSING: Any = object()
 
 

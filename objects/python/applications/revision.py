@@ -292,6 +292,7 @@ class Revision:
         before = dict(names)
         lists = [(one, len(one)) for one in deployment.containers if type(one) is list]
         forget_validators()
+        deployment.before_statement(node, names)
         self.new.run([node], names)
         if "*" in bound:  # the module's later statements override what that imports
             later = self.new.module_nodes[self.new.module_nodes.index(node) + 1:]
@@ -375,6 +376,8 @@ class Revision:
         kept = redefinition.kept_names(old, new, unchanged, old_body, body)
         assigned = statements.mangled(statements.assigned_by(body), new) - kept
         self.note_class(old, new, assigned, unchanged)
+        deployment.survey.note_class(old, new, statements.mangled(
+            statements.assigned_by(old_body) - statements.bound_by_all(body), old))
         if self.redefine(old, new, kept, old_body):
             return old
         deployment.collect()

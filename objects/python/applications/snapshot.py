@@ -2,27 +2,27 @@
 
 It follows built-in containers and the attributes of users' objects. It stops at the objects of the
 standard library and of the system: a queue, a thread or a Directory has state outside Python's
-attributes, and would break if only those were restored."""
+attributes, and would break if only those were restored. It tells which of these have changed."""
 
 from __future__ import annotations
 
+import array
+import gc
 import itertools
 import operator
-import sys
 import types
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
-from _sessions import heap
+from _sessions import contents, heap
+from _sessions.contents import SCALARS, is_users
 
-OPAQUE_PACKAGES = sys.stdlib_module_names | {"_sessions", "_rpc", "control", "desktop"}
-SCALARS = frozenset({type(None), bool, int, float, str, bytes})
+OPEN_MODULES = ("collections", "argparse")  # their objects have all their state in attributes
+KNOWN = (tuple, frozenset, int, float, str, bytes, array.array, types.SimpleNamespace,
+         BaseException, types.FunctionType, *contents.METHODS)  # all their state is recorded
+UNRESTORED_MAX = 10  # that are named
 
 flatten = itertools.chain.from_iterable
-
-
-def is_users(cls: type) -> bool:
-    return str(cls.__module__).partition(".")[0] not in OPAQUE_PACKAGES
 
 
 def is_identical(one: tuple[Any, ...], other: tuple[Any, ...]) -> bool:
@@ -60,23 +60,41 @@ def restore_slots(obj: object, saved: tuple[Any, ...]) -> None:
             slot.__delete__(obj)
 
 
+def restore_array(items: Any, saved: Any) -> None:
+    items[:] = saved
+
+
 class Snapshot:
     def __init__(self) -> None:
         self.seen: dict[int, int] = {}  # a bitmap for each page: far smaller than a set of IDs
-        self.layouts: dict[int, tuple[Any, bool, list[Any]]] = {}
+        self.layouts: dict[int, tuple[Any, bool, list[Any], bool]] = {}
         # Objects alternate with their saved states.
         self.attributes, self.slots = heap.Private(), heap.Private()
         self.sequences, self.tables = heap.Private(), heap.Private()
+        self.arrays, self.cells, self.watched = heap.Private(), heap.Private(), heap.Private()
+        self.is_foreign: Callable[[type], bool] = lambda cls: False  # others write to its instances
+        self.titles: dict[int, str] = {}  # by the ids of objects
+        self.unrestored: list[str] = []
 
-    def layout_of(self, cls: type) -> tuple[Any, bool, list[Any]]:
-        """Return what to record: the container type, whether attributes, and which slots."""
+    def layout_of(self, cls: type) -> tuple[Any, bool, list[Any], bool]:
+        """Return what to record: the container type, whether attributes, and which slots; and
+        whether it has a state that cannot be restored."""
         if id(cls) not in self.layouts:
-            is_open = is_users(cls) and not issubclass(cls, type) or cls is types.SimpleNamespace
+            is_open = is_users(cls) and not issubclass(cls, type) or (
+                cls is types.SimpleNamespace or cls.__module__ in OPEN_MODULES)
             slots = [slot for slot in heap.slots(cls) if is_users(slot.__objclass__)]
             if issubclass(cls, BaseException):
                 slots.append(vars(BaseException)["args"])
-            self.layouts[id(cls)] = heap.container_type(cls), is_open, slots
+            base = heap.container_type(cls)
+            is_whole = base or issubclass(cls, KNOWN) or is_open and not contents.is_native(cls)
+            layout = base, is_open, slots, not is_whole and not contents.is_fixed(cls)
+            self.layouts[id(cls)] = (None, False, [], True) if self.is_foreign(cls) else layout
         return self.layouts[id(cls)]
+
+    def watch(self, obj: object) -> None:
+        """`restore` names it if it has changed, or if that is unknown."""
+        if not contents.is_fixed(type(obj)) and not type(obj).__module__.startswith("_sessions"):
+            self.watched += obj, contents.digest(obj)
 
     def add(self, objects: Iterable[object]) -> None:
         """Record these and what they reach, except what is recorded already."""
@@ -90,7 +108,9 @@ class Snapshot:
             if self.seen.get(page, 0) & bit:
                 continue
             self.seen[page] = self.seen.get(page, 0) | bit
-            base, is_open, slots = self.layout_of(cls)
+            base, is_open, slots, is_watched = self.layout_of(cls)
+            if is_watched:
+                self.watch(obj)
             if is_open:
                 self.attributes += obj, content_of(heap.attributes(obj), dict)
                 waiting += self.attributes[-1][1::2]
@@ -102,6 +122,21 @@ class Snapshot:
                 waiting += () if base is bytearray else content
             elif issubclass(cls, (tuple, frozenset)):
                 waiting += content_of(obj, tuple if issubclass(cls, tuple) else frozenset)
+            elif issubclass(cls, array.array):
+                self.arrays += obj, obj[:]
+            elif cls in contents.METHODS:
+                waiting.append(obj.__self__)
+            elif cls is types.FunctionType and "__program__" in obj.__globals__:
+                waiting += self.add_closure(obj)
+
+    def add_closure(self, function: Any) -> list[Any]:
+        """Record its variables, and return them with its defaults."""
+        values = [function.__defaults__, function.__kwdefaults__]
+        for cell in function.__closure__ or ():
+            for value in gc.get_referents(cell):
+                self.cells += cell, value
+                values.append(value)
+        return values
 
     def add_content(self, container: Any) -> Any:
         """Record and return the items of a built-in container, but not what they reach."""
@@ -115,8 +150,20 @@ class Snapshot:
         and can be called again after an interruption."""
         self.seen.clear()
         for records, restore in ((self.attributes, restore_attributes), (self.slots, restore_slots),
-                                 (self.sequences, restore_container),
+                                 (self.cells, vars(types.CellType)["cell_contents"].__set__),
+                                 (self.arrays, restore_array), (self.sequences, restore_container),
                                  (self.tables, restore_container)):
             while records:
                 restore(*records[-2:])
                 del records[-2:]
+        while self.watched:
+            obj, before = self.watched[-2:]
+            if contents.holds_data(obj, before):
+                title = self.titles.get(id(obj), f"an object of {type(obj).__qualname__}")
+                self.unrestored.append(title + " (if it was changed)" * (before is None))
+            del self.watched[-2:]
+
+    def describe_unrestored(self) -> str:
+        titles = list(dict.fromkeys(self.unrestored))
+        more = f", and {len(titles) - UNRESTORED_MAX} more" * (len(titles) > UNRESTORED_MAX)
+        return f"Not restored: {', '.join(titles[:UNRESTORED_MAX])}{more}." if titles else ""

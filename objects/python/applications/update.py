@@ -30,7 +30,6 @@ from _sessions import classes, heap, snapshot
 from _sessions.classes import hash_of, refusal
 from _sessions.heap import MISSING, Private
 
-IMMUTABLE_TYPE = 1 << 8
 WAIT_S = 30  # for another update, and for the answer of another interpreter
 UNDO_RESERVE_BYTES = 1 << 20
 KEY_DEPTH_MAX = 8  # of an instance within a key of a dict or set
@@ -40,12 +39,13 @@ set_bases = vars(type)["__bases__"].__set__
 shared = sys.modules  # this module is imported outside any session
 updating = _thread.RLock()
 reservation = contextlib.ExitStack()  # of the update in progress
+is_trial = False  # this is a temporary copy of the world, whose other threads stand still
 installed: weakref.WeakSet[type] = weakref.WeakSet()
 retired: weakref.WeakSet[type] = weakref.WeakSet()
 
 
 def update(cls: Any) -> None:
-    if not isinstance(cls, type) or cls.__flags__ & IMMUTABLE_TYPE:
+    if not isinstance(cls, type) or cls.__flags__ & heap.IMMUTABLE_TYPE:
         raise TypeError(f"update() takes a class that is written in Python, not {cls!r:.80}")
     if cls in retired:
         raise refusal(cls, "this version was replaced. Run its definition again to return to it")
@@ -175,14 +175,17 @@ class Transaction:
         alarms = shared.get("_sessions.alarms")
         try:
             with contextlib.ExitStack() as stack:
-                if server is not None:
-                    stack.enter_context(server.paused(program=program))
+                if server is not None and not is_trial:
+                    self.pause(stack, server, program)
                 if alarms is not None:
                     stack.enter_context(alarms.undoable())
                 _world.sheltered(self.run_paused, work)
         finally:  # also after an undo: another thread may have written a record meanwhile
             write_records(self.records)
             vars(self).clear()  # a traceback may outlive the instances
+
+    def pause(self, stack: contextlib.ExitStack, server: Any, program: object) -> None:
+        stack.enter_context(server.paused(program=program))
 
     def run_paused(self, work: Callable[[], object]) -> None:
         reserve = bytearray(UNDO_RESERVE_BYTES)
@@ -195,7 +198,8 @@ class Transaction:
                 with contextlib.suppress(KeyboardInterrupt):  # only sessions can defer it
                     self.undo()
                     break
-            error.add_note(self.note)
+            for note in filter(None, self.notes_of_failure()):
+                error.add_note(note)
             raise
         else:
             reserve.clear()
@@ -205,6 +209,9 @@ class Transaction:
             reservation.close()
             for one in self.updates:
                 vars(one).clear()
+
+    def notes_of_failure(self) -> list[str]:
+        return [self.note, self.saved.describe_unrestored()]
 
     def swap(self, function: Any, *arguments: object) -> None:
         self.swaps.append((function, *arguments))
@@ -498,7 +505,8 @@ def uses_other_version(module: str, name: str, wanted: dict[str, Any]) -> bool:
 def check_other_interpreters(cls: type) -> None:
     """Two heaps cannot change in one step, and a merge of two versions would lose changes."""
     copies: Any = shared.get("_sessions.copies")
-    for name in os.listdir(copies.nodes.SHARED) if copies and copies.folders.has_marks else ():
+    has_others = copies and copies.folders.has_marks and not is_trial
+    for name in os.listdir(copies.nodes.SHARED) if has_others else ():
         prefix, _, number = name.partition("-")
         if prefix != "python" or int(number) == copies.session.PLANT:
             continue

@@ -168,8 +168,13 @@ def resolver(address: str | None = None) -> str | None:
 # --- Applications
 
 
-def application() -> None:
-    """Give the calling package, project or session one turn, a lasting event loop, and records."""
+def application(name: str | None = None) -> None:
+    """Give the calling package, project or session one turn, a lasting event loop, and records.
+
+    Projects with the same `name`, a string literal, are one, whatever their directories."""
+    if name is not None and (not name or name not in _sys._getframe(1).f_code.co_consts):
+        raise TypeError('the name must be a string literal, as in eidolon.application("hotel"), '
+                        "because `eidolon run` reads it from the source")
     names = _sys._getframe(1).f_globals
     if _in_session():
         _sessions_part("modules").declare(names)
@@ -282,9 +287,9 @@ def tell(exception: BaseException) -> None:
     _sessions_part("programs").tell(exception)
 
 
-def run(path: str, *arguments: str) -> None:
+def run(path: str, *arguments: str, discard: list[str] | tuple[str, ...] = ()) -> None:
     """Run the program in that file in this session's names, as `eidolon run` does."""
-    _sessions_part("programs").run_file(path, arguments)
+    _sessions_part("programs").run_file(path, arguments, discard)
 
 
 def run_alone(path: str, *arguments: str) -> None:

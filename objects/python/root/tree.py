@@ -28,6 +28,7 @@ DEPTH_MAX = 64  # of folders that Directories get; those below hold everything
 
 kept: dict[int, _weakref.ReferenceType[Kept]] = {}  # by the numbers of their nodes
 barred_threads: set[int] = set()  # their uses of `root` raise Barred
+watchers: dict[int, Any] = {}  # by thread: a deployment's `Effects`, which may have to undo
 # This interpreter began while a crash had taken the objects. Their marks stay, so that callers get
 # the reason and no server takes their names, until a restore needs the names or the loss ends.
 awaits_restore = has_old_marks = False
@@ -221,7 +222,15 @@ def look(directory: Directory, name: str, reads: bool = True) -> Any:
     if barred_threads or awaits_restore:
         admit(directory)
     value = look_here(directory, name, reads)
-    return value if folders.copies is None else folders.copies.current(directory, name, value)
+    value = value if folders.copies is None else folders.copies.current(directory, name, value)
+    if watchers and reads and (watcher := watchers.get(_thread.get_ident())):
+        watcher.note_read(directory, name, value)
+    return value
+
+
+def tell_watcher(directory: Directory, name: str, value: object) -> None:
+    if watcher := watchers.get(_thread.get_ident()):
+        watcher.note_write(directory, name, value)
 
 
 def look_here(directory: Directory, name: str, reads: bool) -> Any:
@@ -303,6 +312,8 @@ def change_entry(function: Callable[..., Any], directory: Directory, name: str, 
 def drop(directory: Directory, name: str) -> bool:
     if barred_threads or awaits_restore:
         admit(directory)
+    if watchers:
+        tell_watcher(directory, name, NOTHING)
     if folders.copies is not None and place_of(directory, name) is None:
         look(directory, name, False)  # another interpreter may have it
     return bool(change_entry(drop_entry, directory, name))
@@ -380,6 +391,8 @@ def put(directory: Directory, name: str, value: Any) -> None:
 def store(directory: Directory, name: str, value: Any) -> None:
     if barred_threads or awaits_restore:
         admit(directory)
+    if watchers:
+        tell_watcher(directory, name, value)
     is_object = type(value) is not Directory and not is_content(value)
     copies = folders.copies
     if is_object and copies is not None and name not in directory._objects:

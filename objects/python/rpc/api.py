@@ -19,7 +19,7 @@ __all__ = ["CallError", "Lost", "alarms", "application", "call_at", "connect", "
            "root", "serve", "token"]
 
 
-def application() -> None:
+def application(name: str | None = None) -> None:
     """Give the calling package or project one turn, a lasting event loop, and records by value."""
     turns.declare(sys._getframe(1).f_globals)
 

@@ -125,7 +125,7 @@ class Loop(Base):  # type: ignore[misc]
         call.is_stepping, call.is_idle = False, not self.calls
         scheduler.suspend(call)
         if not self._ready:
-            call.programs = (None,)
+            call.programs = call.programs if self.calls else (None,)  # a pause may wait for these
             turns.enter(None)
             self._selector.select(min(max(self._scheduled[0].when() - self.time(), 0), WAIT_MAX_S)
                                   if self._scheduled else None)

@@ -21,7 +21,7 @@ from _sessions import imports
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Container, Iterator
     from typing import Any
 
     Source = tuple[str, bytes]  # a file's path and content
@@ -217,16 +217,19 @@ def project_of_script(file: str) -> str:
     return project_of(os.path.basename(file).removesuffix(".py").replace(".", "_"), file)
 
 
-def is_same_place(one: str, other: str) -> bool:
-    """Also if `eidolon run` has copied them from two directories with the same name. It names its
-    copy after that, and a hash of the path."""
+def without_hash(path: str) -> str:
+    """`eidolon run` names its copy of a directory after that, and a hash of its path."""
     import re
 
-    copied = re.compile(r"(?<=/programs/)(\w*)-[0-9a-f]{4}(?=/|$)")
-    return copied.sub(r"\1", one) == copied.sub(r"\1", other)
+    return re.sub(r"(?<=/programs/)(\w*)-[0-9a-f]{4}(?=/|$)", r"\1", path)
 
 
-def read_project(project: str) -> dict[str, Source]:
+def is_same_place(one: str, other: str) -> bool:
+    """Also if `eidolon run` has copied them from two directories with the same name."""
+    return without_hash(one) == without_hash(other)
+
+
+def read_project(project: str, skipped: Container[str] = ()) -> dict[str, Source]:
     """Its modules and regular packages, up to the bounds. Imports find the rest as files."""
     found: dict[str, Source] = {}
     waiting, size = [("", project)], 0
@@ -237,7 +240,7 @@ def read_project(project: str) -> dict[str, Source]:
     while waiting and len(found) < PROJECT_FILES_MAX:
         name, path = waiting.pop()
         try:
-            if os.path.isfile(path) and path.endswith(".py"):
+            if os.path.isfile(path) and path.endswith(".py") and path not in skipped:
                 if (size := size + os.path.getsize(path)) > PROJECT_BYTES_MAX:
                     break
                 with open(path, "rb") as file:
@@ -275,6 +278,8 @@ def application_of_script(path: str, text: bytes) -> Any:
     """The project's files may have changed since this session has last looked at them."""
     if current is not None:
         current.plain_projects.clear()
+    if applications := imports.shared.get("_sessions.applications"):
+        applications.forget_unused(project_of_script(path))
     return application_of(project_of_script(path), text)
 
 

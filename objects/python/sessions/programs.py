@@ -14,7 +14,7 @@ from _sessions import compat, folders, imports, modules, session, streams, wishe
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from types import CodeType
     from typing import Any
 
@@ -180,8 +180,8 @@ def run_source(source: bytes) -> int:
     return report(attempt(run_code, code, shows, source))
 
 
-def run_file(path: str, arguments: tuple[Any, ...]) -> None:
-    """As `python3 PATH` would, but in the session's names, and in the program's folder."""
+def enter_file(path: str, arguments: tuple[Any, ...]) -> tuple[str, bytes, CodeType]:
+    """Make it the session's program. Returns its absolute path, its source and its code."""
     path = os.path.abspath(path)
     with open(path, "rb") as file:
         text = file.read()
@@ -196,8 +196,15 @@ def run_file(path: str, arguments: tuple[Any, ...]) -> None:
     names.update(__file__=path, __doc__=None)
     say_runs(" ".join([name, *map(str, arguments)]))
     session.current().session.program.script = path, text
+    return path, text, code
+
+
+def run_file(path: str, arguments: tuple[Any, ...], discards: Iterable[str] = ()) -> None:
+    """As `python3 PATH` would, but in the session's names, and in the program's folder."""
+    path, text, code = enter_file(path, arguments)
+    names = session.current().session.names
     if application := modules.application_of_script(path, text):
-        code = application.run(path, text, names) or code
+        code = imports.own_part("launch").prepare(application, path, text, names, discards) or code
     notify_control(None, None)
     exec(code, names)
     notify_control(path, None)

@@ -113,6 +113,7 @@ ARGUMENTS = {
     "exec": {"--session": "DIR --session a/b 1 => a/b", "--timeout": "lab exec_ends_in_time",
              "SOURCE": "every_command shell_and_exec"},
     "run": {"--watch": "programs_of_files watch_runs", "--alone": "system_python prompt_programs",
+            **dict.fromkeys(["--dry-run", "--discard"], "booking dry_run"),
             "FILE": "DIR missing => missing", "ARGUMENT": "every_command run_leaves"},
     "call": {**dict.fromkeys(["OBJECT", "METHOD", "--timeout"], "calls prints_the_result"),
              **dict.fromkeys(["VALUE", "--params"], "calls json_or_strings")},

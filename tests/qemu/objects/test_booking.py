@@ -101,6 +101,35 @@ class Example(Case):
         self.assertExit(self.deploy(cluster), OK, "Room: 10 converted")
 
     @release
+    def test_dry_run_changes_nothing_and_a_loss_needs_its_name(self):
+        def run(*options):
+            return cluster.try_command("run", *options, self.project / "main.py")
+
+        cluster = self.cluster(nodes=1, system="small")
+        self.assertExit(run(), OK)
+        cluster.command("call", "/hotel", "reserve", json.dumps(STAY))
+        self.take_second_version()
+        self.edit("hotel.py", "count(1)", "count(start=1)")
+        self.assertExit(run("--dry-run"), FAILED, "hotel.numbers holds count(2)")
+        self.assertExit(run("--dry-run", "--discard", "numbers"), OK, "Room: 10 converted",
+                        "would discard hotel.numbers")
+        self.assertEqual(cluster.evaluate(
+            "root.hotel.rooms[1].price(1), 'cents' in open(__import__('rooms').__file__).read()"),
+            ("80 EUR", False))
+        self.assertExit(run(), FAILED, "--discard hotel.numbers", "Nothing was deployed")
+        self.assertExit(run("--discard", "hotel.numbers"), OK, "Room: 10 converted")
+
+        (self.project / "rooms.py").rename(self.project / "room.py")
+        for name in "hotel.py", "main.py":
+            self.edit(name, "from rooms", "from room")
+        self.assertExit(run(), FAILED, "rooms.Room would be deleted")
+        (self.project / "rooms.py").write_text("from room import Room\n")
+        self.assertExit(run(), OK, "Room is now room.Room")
+        (self.project / "rooms.py").unlink()
+        self.assertExit(run(), OK, "rooms.py: deleted")
+        self.assertExit(run(), OK, "nothing to deploy")
+
+    @release
     def test_alarms_and_variables_survive_a_crash_and_reach_another_cluster(self):
         source, target = (self.cluster(nodes=1, system="small") for _ in range(2))
         self.assertExit(self.deploy(source), OK)
@@ -255,6 +284,33 @@ class Proof(Case):
                          [8000])
         print(f"{len(confirmed)} confirmed, {len(expired)} expired, "
               f"{sum(client.conflicts for client in self.clients)} conflicts")
+
+
+@release
+@earlier_releases.needs(earlier_releases.previous().commit)
+class PreviousApplication(Case):
+    def test_it_keeps_its_objects_and_alarms_and_can_be_deployed(self):
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=earlier_releases.previous().commit)
+        self.edit("hotel.py", 'application("hotel")', "application()")
+        cluster.old.command("run", self.project / "main.py")
+        cluster.old.command("call", "/hotel", "reserve", json.dumps(STAY))
+        cluster.command("upgrade", timeout_s=600)
+        self.assertExit(self.deploy(cluster), OK)
+        self.assertExit(cluster.try_command("run", "--discard", "x", self.project / "main.py"),
+                        FAILED, "object upgrade")
+        cluster.command("object", "upgrade", "--yes", timeout_s=600)
+        self.edit("hotel.py", "count(1)", "count(start=1)")
+        self.assertExit(self.deploy(cluster), FAILED, "hotel.numbers holds count(2)")
+        self.edit("hotel.py", "count(start=1)", "count(1)")
+        self.edit("hotel.py", "application()", 'application("hotel")')
+        self.edit("hotel.py", "NIGHTS_MAX = 30", "NIGHTS_MAX = 40")
+        self.take_second_version()
+        self.assertExit(self.deploy(cluster), OK, "NIGHTS_MAX assigned again", "Room: 10 converted")
+        second = json.loads(cluster.command("call", "/hotel", "reserve",
+                                            json.dumps({**STAY, "room": 2})))
+        self.assertEqual((second["number"], second["price"]), (2, "80.00 EUR"))
+        self.assertEqual(cluster.evaluate("len(__import__('eidolon').alarms(root.hotel))"), 2)
 
 
 EARLIER = {
