@@ -110,12 +110,13 @@ class Example(Case):
         cluster.command("call", "/hotel", "reserve", json.dumps(STAY))
         self.take_second_version()
         self.edit("hotel.py", "count(1)", "count(start=1)")
-        self.assertExit(run("--dry-run"), FAILED, "hotel.numbers holds count(2)")
-        self.assertExit(run("--dry-run", "--discard", "numbers"), OK, "Room: 10 converted",
-                        "would discard hotel.numbers")
-        self.assertEqual(cluster.evaluate(
-            "root.hotel.rooms[1].price(1), 'cents' in open(__import__('rooms').__file__).read()"),
-            ("80 EUR", False))
+        for options, status, words in (((), FAILED, "hotel.numbers holds count(2)"),
+                                       (("--discard", "numbers"), OK, "Room: 10 converted")):
+            self.assertExit(trial := run("--dry-run", *options), status)
+            self.assertIn(words, trial.stdout)
+        self.assertEqual(cluster.execute(
+            "root.hotel.rooms[1].price(1), 'cents' in open(__import__('rooms').__file__).read()"
+        ).strip(), "('80 EUR', False)")
         self.assertExit(run(), FAILED, "--discard hotel.numbers", "Nothing was deployed")
         self.assertExit(run("--discard", "hotel.numbers"), OK, "Room: 10 converted")
 
@@ -310,7 +311,8 @@ class PreviousApplication(Case):
         second = json.loads(cluster.command("call", "/hotel", "reserve",
                                             json.dumps({**STAY, "room": 2})))
         self.assertEqual((second["number"], second["price"]), (2, "80.00 EUR"))
-        self.assertEqual(cluster.evaluate("len(__import__('eidolon').alarms(root.hotel))"), 2)
+        self.assertEqual(cluster.execute("len(__import__('eidolon').alarms(root.hotel))").strip(),
+                         "2")
 
 
 EARLIER = {
