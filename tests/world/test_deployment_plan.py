@@ -66,7 +66,7 @@ class DataTest(Case):
         self.refused({"desk.py": tidy.replace("tickets = {}", "")}, "would be deleted")
 
     def test_edits_that_touch_no_data_need_no_option(self):
-        source = DESK + "import logging\nlog, alias = logging.getLogger('a'), None\nsame = tickets\n"
+        source = DESK + "import logging\nlog = logging.getLogger('a')\nsame = tickets\n"
         self.begin(source)
         for old, new in (('"tea": 2', '"tea": 3'), ('"tea": 3', '"tea": 4'), ("'a'", "'b'"),
                          ("same = tickets", ""), ("l = 0", "l = 1"), ("#field", "note: str = ''"),
@@ -126,7 +126,8 @@ class DataTest(Case):
 class PendingTest(Case):
     def test_alarm_needs_a_method_that_takes_its_arguments(self):
         self.begin(DESK + "def sweep(): pass")
-        self.run_source("eidolon.call_at(4e9, root.desk._expire, 1); eidolon.call_at(4e9, desk.sweep)")
+        self.run_source("eidolon.call_at(4e9, root.desk._expire, 1)\n"
+                        "eidolon.call_at(4e9, desk.sweep)")
         self.refused({"desk.py": DESK}, "desk.sweep has 1 pending alarm")
         source = DESK + "def clean(): pass\nsweep = clean"
         self.refused({"desk.py": source.replace("self, number", "self, number, why")},
@@ -232,13 +233,13 @@ def convert():
         output = self.refused({"desk.py": with_conversion(source, "convert()")}, NOTHING,
                               "ZeroDivisionError", "have written: Desk.__upgrade__.")
         self.assertIn("Not restored: root.text, root.plain, desk.numbers.", output)
-        self.check("set(desk.rows.values()), desk.users.data, list(desk.samples), root.second.name, "
-                   "'flag' in root", ({1}, {"a": [1]}, [1], "desk", False))
+        self.check("set(desk.rows.values()), desk.users.data, list(desk.samples), "
+                   "root.second.name, 'flag' in root", ({1}, {"a": [1]}, [1], "desk", False))
 
     def test_refusal_undoes_what_statements_have_done(self):
         self.begin()
-        self.refused({"desk.py": DESK.replace("list()", "[]") + "tickets[1].qty = 9\nroot.desk = 0"},
-                     "desk.Desk.log")
+        effects = "tickets[1].qty = 9\nroot.desk = 0"
+        self.refused({"desk.py": DESK.replace("list()", "[]") + effects}, "desk.Desk.log")
         self.check("desk.tickets[1].qty", 2)
         self.check_second_ticket()
 

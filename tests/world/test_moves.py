@@ -231,6 +231,24 @@ class MovesTest(ProjectTest):
             self.assertIn("variables.db cannot be copied, so its statement makes a new one", lines)
             self.check(BROKEN, [])
 
+    def test_counter_of_a_field_continues_and_data_stays_known_as_such(self):
+        source = application("""
+            import dataclasses, itertools
+            LIMIT, total = len("a"), len("")
+            @dataclasses.dataclass
+            class Ticket:
+                number: int = dataclasses.field(default_factory=itertools.count(1).__next__)
+            """)
+        self.deploy({"desk.py": source, "main.py": "import desk"})
+        self.run_source("import desk; root.ticket, desk.total = desk.Ticket(), 5; del desk")
+        self.assert_complete(self.move())
+        self.check("type(root.ticket)().number", 2)
+        output = self.refused({"desk.py": source.replace('"a"', '"ab"'), "main.py": "import desk"},
+                              "desk.total holds 5")
+        self.assertNotIn("LIMIT", output)
+        self.deploy({"desk.py": source + "    note: str = ''"})
+        self.check("type(root.ticket)().number", 3)
+
     def test_classes_of_a_program_move_and_it_does_not_run_again(self):
         self.deploy({"main.py": textwrap.dedent(KINDS["metaclass"]) + textwrap.dedent("""
             import enum, sys, typing

@@ -54,7 +54,10 @@ SPELLINGS = {
     "SERIALS": ["itertools.count(1)", "itertools.count(1, 1)"], "LIST": ["[]", "list()"],
     "SEEN": ["[]", "list()"]}
 NAMES = [*STATEMENTS, "qty", "serial", "log", "opened", "last", "seen", "expire"]
-HEADER = "import collections, dataclasses, eidolon, itertools\nfrom collections import defaultdict\n"
+HEADER = """\
+import collections, dataclasses, eidolon, itertools
+from collections import defaultdict
+"""
 
 
 class Program:

@@ -3,6 +3,8 @@
  * Its directory, without hidden files and clusters, is copied to below /srv/programs and stays
  * there; if it exceeds RUN_BYTES_MAX, only Python files and packages are copied. The session ends
  * with the program, and survives a disconnect of its client. */
+#include "cluster-sim/command/client/run.h"
+
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -31,15 +33,14 @@
 #include "cluster-sim/command/client/tar_write.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/compat/micropython.h"
-#include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/disk/boot_config.h"
 
-static const struct command_option watch_option = {
-    "--watch", .help = "restart the program when a file changes"};
-static const struct command_option alone_option = {
+const struct command_option run_watch_option = {"--watch",
+                                                .help = "restart the program when a file changes"};
+const struct command_option run_alone_option = {
     "--alone", .help = "give a Python program its own process, outside the shared interpreter"};
-static const struct command_option dry_run_option = {
+const struct command_option run_dry_option = {
     "--dry-run", .help = "try the deployment in a temporary copy, and print what it would do"};
 
 enum {
@@ -280,43 +281,6 @@ static enum outcome run_once(const struct program *program)
     return execute(program);
 }
 
-struct trial {
-    struct script script;
-    struct program *program;
-};
-
-/* Not even the files reach the world itself. */
-static enum outcome try_in_copy(void *context)
-{
-    struct trial *trial = context;
-    trial->program->cluster = &trial->script.copy.cluster;
-    TRY(bring(trial->program));
-    char *source = write_source(trial->program);
-    if (source == NULL) {
-        return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
-    }
-    struct exec_request request = {.cluster = trial->program->cluster,
-                                   .what = "run",
-                                   .target = trial->script.session,
-                                   .source = source,
-                                   .bytes = strlen(source)};
-    const enum outcome outcome = exec_send(&request);
-    free(source);
-    return outcome;
-}
-
-static enum outcome run_dry(struct cluster *cluster, struct program *program)
-{
-    static struct trial trial;
-    trial = (struct trial){
-        .script = {.cluster = cluster, .what = "run --dry-run", .session = "eidolon-dry-run"},
-        .program = program};
-    progress("trying the deployment in a temporary copy of the world");
-    const enum outcome outcome = script_with_copy(&trial.script, try_in_copy, &trial);
-    script_end(&trial.script);
-    return outcome;
-}
-
 static volatile sig_atomic_t interrupted;
 
 static void on_interrupt(int number)
@@ -517,43 +481,49 @@ static enum outcome check_deployment_options(const struct program *program)
                               program->is_trial ? "--dry-run" : "--discard", program->name);
 }
 
-/* The outcome is the program's exit status. */
-static enum outcome run_program(struct cluster *cluster, const struct arguments *arguments)
+static struct program prepared;
+
+enum outcome run_prepare(const struct cluster *cluster, const struct arguments *arguments)
 {
-    static struct program program;
-    program = (struct program){
+    prepared = (struct program){
         .cluster = cluster, .arguments = arguments->rest, .argument_count = arguments->rest_count};
-    TRY(find_program(&program, arguments_word(arguments, 1)));
-    program.alone = arguments_has(arguments, &alone_option);
-    TRY(choose_runner(&program));
-    program.round = mmap(NULL, sizeof *program.round, PROT_READ | PROT_WRITE,
-                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (program.round == MAP_FAILED) {
+    TRY(find_program(&prepared, arguments_word(arguments, 1)));
+    prepared.alone = arguments_has(arguments, &run_alone_option);
+    TRY(choose_runner(&prepared));
+    prepared.round = mmap(NULL, sizeof *prepared.round, PROT_READ | PROT_WRITE,
+                          MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (prepared.round == MAP_FAILED) {
         return outcome_fail(OUTCOME_FAILED, "run failed: %s", strerror(errno));
     }
-    program.watched = arguments_has(arguments, &watch_option);
-    program.is_trial = arguments_has(arguments, &dry_run_option);
-    program.discards = arguments_repeated(arguments, &discard_option, 0) != NULL ? arguments : NULL;
-    TRY(check_deployment_options(&program));
-    choose_place(&program);
-    choose_extent(&program);
-    if (program.is_trial) {
-        return run_dry(cluster, &program);
-    }
-    return program.watched ? run_and_watch(&program) : run_once(&program);
+    prepared.watched = arguments_has(arguments, &run_watch_option);
+    prepared.is_trial = arguments_has(arguments, &run_dry_option);
+    prepared.discards =
+        arguments_repeated(arguments, &discard_option, 0) != NULL ? arguments : NULL;
+    TRY(check_deployment_options(&prepared));
+    choose_place(&prepared);
+    choose_extent(&prepared);
+    return OUTCOME_OK;
 }
 
-const struct command cmd_run = {
-    .name = "run",
-    .form = "DIR [OPTIONS] FILE [ARGUMENT...]",
-    .summary = "copy a program into the world and run it",
-    .details = "The files in the directory of FILE are copied, too, but do not replace data that "
-               "the program has changed. The program gets a session of its own and keeps running "
-               "if its terminal closes. Options go before FILE: all that follows FILE is passed "
-               "to the program. If the directory is an application whose files have changed, this "
-               "takes a restore point, and deploys all of them or none. It refuses a "
-               "deployment that would lose data, and names the loss.",
-    .options = {&watch_option, &alone_option, &dry_run_option, &discard_option},
-    .example = "run demo --watch server.py --port 8080",
-    .with = run_program,
-};
+enum outcome run_start(void)
+{
+    return prepared.watched ? run_and_watch(&prepared) : run_once(&prepared);
+}
+
+enum outcome run_try(const struct cluster *copy, const char *session)
+{
+    prepared.cluster = copy;
+    TRY(bring(&prepared));
+    char *source = write_source(&prepared);
+    if (source == NULL) {
+        return outcome_fail(OUTCOME_FAILED, "run failed: no memory");
+    }
+    struct exec_request request = {.cluster = copy,
+                                   .what = "run",
+                                   .target = session,
+                                   .source = source,
+                                   .bytes = strlen(source)};
+    const enum outcome outcome = exec_send(&request);
+    free(source);
+    return outcome;
+}

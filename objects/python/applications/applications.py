@@ -60,11 +60,12 @@ def declared_name(text: bytes) -> str:
         nodes = list(ast.walk(ast.parse(text)))
     except (SyntaxError, ValueError):
         return ""
-    words = [word for one in nodes if type(one) is ast.Call
-             and ast.unparse(one.func).rpartition(".")[2] == "application"
-             for word in (*one.args, *(keyword.value for keyword in one.keywords))]
+    words: list[Any] = [
+        word for one in nodes if type(one) is ast.Call
+        and ast.unparse(one.func).rpartition(".")[2] == "application"
+        for word in (*one.args, *(keyword.value for keyword in one.keywords))]
     is_text = words and type(words[0]) is ast.Constant and type(words[0].value) is str
-    return words[0].value if is_text and uses(text, "application") else ""  # type: ignore[attr-defined]
+    return words[0].value if is_text and uses(text, "application") else ""
 
 
 def name_in(sources: dict[str, Source], text: bytes) -> str:

@@ -31,8 +31,9 @@ class Shape:
         self.fields = {name: field.default for name, field in classes.fields_of(cls).items()
                        if field.init}
         for table in "__fields__", "model_fields":  # pydantic's
-            if type(declared := vars(cls).get(table)) is dict:
-                self.fields |= {name: getattr(one, "default", None) for name, one in declared.items()}
+            declared = vars(cls).get(table)
+            for name, field in declared.items() if isinstance(declared, dict) else ():
+                self.fields[name] = getattr(field, "default", None)
         methods = codes_by_name(cls)
         self.all_codes = [code for name, codes in methods.items() if name != "__upgrade__"
                           for code in codes]

@@ -36,7 +36,7 @@ def is_users(cls: type) -> bool:
 def is_native(cls: type) -> bool:
     """Whether its instances have state in C, beside their attributes."""
     return any(base.__flags__ & (heap.HEAP_TYPE | heap.IMMUTABLE_TYPE) != heap.HEAP_TYPE
-               or type(vars(base).get("__new__")) is types.BuiltinFunctionType
+               or isinstance(vars(base).get("__new__"), types.BuiltinFunctionType)
                for base in cls.__mro__[:-1])
 
 
@@ -55,12 +55,14 @@ def parts_of(value: Any, count_max: int) -> list[Any] | None:
     cls = type(value)
     if cls in METHODS:
         return [value.__self__]
-    if cls is types.FunctionType:
+    if issubclass(cls, types.FunctionType):
         is_own = "__program__" in value.__globals__
         return [*gc.get_referents(*value.__closure__ or ()), value.__defaults__,
                 value.__kwdefaults__] if is_own else []
-    if cls is types.MappingProxyType:
+    if issubclass(cls, types.MappingProxyType):
         return gc.get_referents(value)
+    if (cls.__module__, cls.__name__) == ("_sessions.tree", "Directory") and value._path:
+        return []  # its entries do not depend on this reference
     parts = [part for item in heap.attributes(value).copy().items() for part in item]
     parts += [heap.read_slot(value, slot) for slot in heap.slots(cls)]
     base: Any = next((one for one in (dict, *SEQUENCES) if issubclass(cls, one)), None)
@@ -75,15 +77,12 @@ def parts_of(value: Any, count_max: int) -> list[Any] | None:
         return parts
     if isinstance(cls.__reduce__, types.FunctionType) and is_users(cls):
         return None
-    try:
-        return [*parts, value.__reduce_ex__(4)]
-    except Exception:
-        return None
+    return [*parts, value.__reduce_ex__(4)]
 
 
 def text_of(value: Any) -> str:
     cls = type(value)
-    if isinstance(value, (type, types.FunctionType, types.ModuleType, *METHODS)):
+    if issubclass(cls, (type, types.FunctionType, types.ModuleType, *METHODS)):
         return str(getattr(value, "__name__", ""))
     if issubclass(cls, enum.Enum):
         return str(value._name_)
@@ -93,8 +92,7 @@ def text_of(value: Any) -> str:
     return repr(value) if is_value else cls.__name__
 
 
-def digest(value: object, count_max: int = PARTS_MAX) -> Digest | None:
-    """Equal for equal contents, also in another process. None: see `parts_of`. O(count_max)."""
+def walk(value: object, count_max: int) -> Digest | None:
     found, hasher = heap.Private([value]), _blake2.blake2b(digest_size=16)
     seen: dict[int, int] = {}
     for one in found:
@@ -111,6 +109,14 @@ def digest(value: object, count_max: int = PARTS_MAX) -> Digest | None:
         found += parts
         hasher.update(f"{len(parts)} {len(text)} {text}".encode("utf-8", "surrogatepass"))
     return len(found), hasher.digest()
+
+
+def digest(value: object, count_max: int = PARTS_MAX) -> Digest | None:
+    """Equal for equal contents, also in another process. None: see `parts_of`. O(count_max)."""
+    try:
+        return walk(value, count_max)
+    except Exception:  # a part cannot be pickled, or another thread has changed it
+        return None
 
 
 def holds_data(value: object, initial: Digest | None) -> bool:

@@ -167,10 +167,11 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         for cls in self.removed:
             name, module = cls.__name__, cls.__module__
             if cls not in update.retired and heap.instances(heap.subclasses([cls])):
+                file = self.old_sources[module][0].rpartition("/")[2]
                 self.plan.refuse(
                     f"{module}.{name} would be deleted, but it has instances",
                     f"To rename or move it, deploy once with `{name} = NEW_NAME` or `from "
-                    f"NEW_MODULE import {name}` in {self.old_sources[module][0].rpartition('/')[2]}")
+                    f"NEW_MODULE import {name}` in {file}")
 
     def check_attributes(self) -> None:
         successors = {id(cls): one.new for one in self.updates for cls in one.old}

@@ -117,14 +117,15 @@ def check_calls(deployment: Any, changes: list[Any]) -> None:
     titles = ", ".join(sorted({one.new.__qualname__ for one in changes}))
     what = f"has not returned, and would continue with its old code after {titles} is converted"
     tasks = collections.defaultdict(list)
-    for loop in filter(None, (turn.loop for turn in application.turns.values())):
-        for task in list(loop.tasks):
+    for turn in application.turns.values():
+        for task in list(turn.loop.tasks) if turn.loop else ():
             if name := conflict_in(application, frames_of_task(task), converted):
                 tasks[name].append(task)
     for name, found in tasks.items():
         plan.lose(name, what, "Deploy when it has returned", "to cancel it",
                   functools.partial(deployment.cancelled.extend, found))
-    for thread in imports.own_module("_rpc.scheduler").pool.by_thread.keys() - {_thread.get_ident()}:
+    calls = imports.own_module("_rpc.scheduler").pool.by_thread
+    for thread in calls.copy().keys() - {_thread.get_ident()}:
         if name := conflict_in(application, frames_of_thread(thread), converted):
             plan.refuse(f"{name} {what}", "Deploy when it has returned, or end it with "
                         "eidolon.interrupt(OBJECT)")

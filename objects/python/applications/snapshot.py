@@ -93,7 +93,8 @@ class Snapshot:
 
     def watch(self, obj: object) -> None:
         """`restore` names it if it has changed, or if that is unknown."""
-        if not contents.is_fixed(type(obj)) and not type(obj).__module__.startswith("_sessions"):
+        cls = type(obj)
+        if not contents.is_fixed(cls) and not str(cls.__module__).startswith("_sessions"):
             self.watched += obj, contents.digest(obj)
 
     def add(self, objects: Iterable[object]) -> None:
@@ -126,7 +127,7 @@ class Snapshot:
                 self.arrays += obj, obj[:]
             elif cls in contents.METHODS:
                 waiting.append(obj.__self__)
-            elif cls is types.FunctionType and "__program__" in obj.__globals__:
+            elif issubclass(cls, types.FunctionType) and "__program__" in obj.__globals__:
                 waiting += self.add_closure(obj)
 
     def add_closure(self, function: Any) -> list[Any]:

@@ -134,6 +134,7 @@ def is_literal(expression: Any, names: dict[str, Any]) -> bool:
     """Whether it can be evaluated again without an effect."""
     called = {name for one in statements.evaluated(expression) if type(one) is ast.Call
               for name in statements.inputs_of(one.func)}
+    called |= {name for name, *parts in statements.read_by(expression) if parts}
     values = {name: names.get(name, vars(builtins).get(name))
               for name in statements.inputs_of(expression)}
     return all(any(value is one for one in HARMLESS)
@@ -149,8 +150,8 @@ def initial_digests(module: ModuleType, found: dict[str, Place]) -> dict[str, An
     for name, expression in expressions(nodes, module.__name__ + "."):
         if name in values and is_literal(expression, vars(module)):
             with contextlib.suppress(Exception):
-                fresh = eval(compile(ast.Expression(expression), "", "eval"), vars(module))
-                if type(fresh) is type(values[name]):  # a metaclass may have made something of it
+                fresh = eval(compile(ast.Expression(expression), "", "eval"), vars(module), {})
+                if issubclass(type(values[name]), type(fresh)):  # unless a metaclass has changed it
                     values[name] = fresh
     return {name: contents.digest(value) for name, value in values.items()}
 
@@ -207,7 +208,7 @@ class Survey:
             if not homes and not is_same and id(place.value) not in reported:
                 reported.add(id(place if contents.is_fixed(type(place.value)) else place.value))
                 report_loss(deployment.plan, name, place, name in after)
-        initial = {}
+        initial: dict[str, Any] = {}
         for title, module in self.application.loaded().items():
             own = {name: place for name, place in after.items()
                    if place.module == title and name not in carried}

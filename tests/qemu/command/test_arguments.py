@@ -326,7 +326,8 @@ class Parser(lab.TestCase):
         for name in forms():
             for option, _, kind in (each.partition(" ") for each in accepted_options(name)):
                 once = [option, valid(kind)] if kind else [option]
-                if option not in ("--env", "--package", "--file", "--env-file", "--profile"):
+                if option not in ("--env", "--package", "--file", "--env-file", "--profile",
+                                  "--discard"):
                     self.refuse([*name.split(), *once, *once], f"{option} is given twice")
                 self.refuse([*name.split(), option if kind else f"{option}=no"],
                             "needs a value" if kind else "takes no value")
