@@ -31,8 +31,8 @@ class ProjectTest(WorldTest):
         """Returns the output, and whether it has failed. Its session has ended then."""
         self.write(files, project)
         name = f"run{next(numbers)}"
-        result = self.world.exec(
-            f"__import__('eidolon').run('{project}/{main}', discard={discard})", name)
+        options = f", discard={discard}" if discard else ""
+        result = self.world.exec(f"__import__('eidolon').run('{project}/{main}'{options})", name)
         self.run_source(f"__import__('eidolon').stop('{name}')", "files")
         return result
 
