@@ -19,7 +19,6 @@
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/state/placement.h"
-#include "cluster-sim/command/state/sizes.h"
 #include "objects/world/services/places.h"
 
 enum {
@@ -28,6 +27,7 @@ enum {
     HALT_MS = 600000,      /* more than the world's own deadlines together */
     SUSPEND_MS = 5000,     /* for the Linux layer to be between two system calls */
     FRESH_WORLD_MIB = 32,  /* that it stores besides its files */
+    PROGRAMS_SHARE = 16,   /* of a world's frames, which files leave free */
     OVERHEAD_SHARE = 16,   /* of the files: their tables in the world, and the store's map */
 };
 
@@ -35,6 +35,7 @@ struct reboot {
     struct cluster *cluster;
     unsigned target;               /* of `rewind --keep`; else 0, */
     const struct kept_paths *kept; /* ... and NULL */
+    uint64_t room_bytes;           /* for files, as the old world has reported; 0: unknown */
     struct cold_marker marker;
     unsigned before_halt; /* the undo point in which programs still run; 0: there was no halt */
     bool has_old_world;   /* it has not been reset yet */
@@ -127,10 +128,12 @@ static enum outcome check_room(const struct cluster *cluster, uint64_t bytes, un
 }
 
 /* Files of two times may need more room than either world has. */
-static enum outcome check_size(const struct cluster *cluster, uint64_t bytes)
+static enum outcome check_size(const struct reboot *reboot, uint64_t bytes)
 {
-    const uint64_t mib = (bytes >> 20) + FRESH_WORLD_MIB;
-    const uint64_t room_mib = cluster->world_memory_mib - (sizes_promised_bytes(cluster, 0) >> 20);
+    const struct cluster *cluster = reboot->cluster;
+    const uint64_t mib = bytes >> 20;
+    const uint64_t room_mib =
+        reboot->room_bytes != 0 ? reboot->room_bytes >> 20 : cluster->world_memory_mib;
     if (mib > room_mib) {
         return outcome_fail(OUTCOME_FAILED,
                             "%s refused: the files need %" PRIu64 " MiB, and the world has %" PRIu64
@@ -266,6 +269,8 @@ static enum outcome shut_down(struct reboot *reboot, const struct system_look *l
                             what, command_name(), cluster->shown);
     }
     TRY(check_room(cluster, look->files_bytes, 1));
+    const uint64_t frames_bytes = look->files_bytes + look->programs_bytes + look->free_bytes;
+    reboot->room_bytes = frames_bytes - frames_bytes / PROGRAMS_SHARE;
     if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {
         TRY(keep(cluster, "-", &reboot->before_halt));
@@ -333,7 +338,7 @@ static enum outcome carry_files(struct reboot *reboot)
     progress("reading the files from the nodes' disks");
     enum outcome outcome = salvage_read(&files);
     if (outcome == OUTCOME_OK && reboot->kept != NULL) {
-        outcome = check_size(cluster, files.world_bytes);
+        outcome = check_size(reboot, files.world_bytes);
     }
     if (outcome == OUTCOME_OK && reboot->has_old_world) {
         outcome = check_room(cluster, files.world_bytes, 0);

@@ -12,9 +12,11 @@
 #include "cluster-sim/command/history/objects/relay.h"
 #include "cluster-sim/command/history/reboot.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
+#include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/rootfs/kept_paths.h"
 #include "cluster-sim/command/rootfs/salvage.h"
+#include "cluster-sim/command/state/placement.h"
 
 const struct command_option rewind_keep_option = {
     "--keep", "PATH", .list = OPTION_REPEATED,
@@ -94,6 +96,10 @@ enum outcome rewind_keep(struct cluster *cluster, const struct arguments *argume
         TRY(kept_paths_add(&kept, path));
     }
     TRY(micropython_refuse(cluster, KEPT_WHAT));
+    if (placement_of(cluster)->has_agents) {
+        const enum outcome refreshed = roster_client_update(cluster);
+        (void)refreshed; /* as REFRESH_HOSTS */
+    }
     TRY(nodes_await_leader(cluster, KEPT_WHAT, &status));
     TRY(find_target(cluster, arguments_word(arguments, 1), &point));
     TRY(check_early(cluster, point.number, &kept));

@@ -27,7 +27,7 @@ enum outcome kept_paths_add(struct kept_paths *kept, const char *text)
                             command_name());
     }
     if (salvage_is_transient(path)) {
-        return outcome_fail(OUTCOME_USAGE, "%s cannot be kept: each boot creates it anew",
+        return outcome_fail(OUTCOME_USAGE, "%s cannot be kept: each boot discards it",
                             stored_path_shown(path));
     }
     for (unsigned at = 0; at < kept->count; at++) {

@@ -33,7 +33,7 @@ void salvage_close(struct salvage *salvage);
 /* All three, for the path `from`. */
 MUST_CHECK enum outcome salvage_copy(struct salvage *salvage, const char *from, const char *to);
 
-/* Does a new world create this absolute path anew, whatever the old one had there? */
+/* Does a cold reboot discard what is at this absolute path? */
 bool salvage_is_transient(const char *path);
 /* Is `top` the mark of a Python object, or a directory with one below it? */
 bool salvage_has_objects(struct stored_tree *tree, const struct stored_inode *top);

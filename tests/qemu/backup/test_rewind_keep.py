@@ -49,10 +49,10 @@ class Upgraded(TestCase):
         return cluster
 
     def assert_kept(self, cluster):
-        wait_until(lambda: shell(cluster, "cat /var/lib/app/starts") == "1\n1\n", "it starts anew")
+        wait_until(lambda: shell(cluster, "cat /var/lib/app/starts") == "1\n1\n", "it restarts")
         found = shell(cluster, "cat /opt/app/release /var/lib/app/rows; ls /opt/app /srv/new "
-                               "/var/lib/app; test ! -e /var/lib/apple; "
-                               "stat -c %a:%u:%g /var/lib /srv/new; stat -c %h:%u /var/lib/app/rows")
+                               "/var/lib/app; test ! -e /var/lib/apple; cd /var/lib; "
+                               "stat -c %a:%u:%g . /srv/new; stat -c %h:%u app/rows")
         self.assertEqual(found.split(), [
             "1", "second", "/opt/app:", "release", "run", "/srv/new:", "data", "/var/lib/app:",
             "rows", "starts", "755:0:0", "755:7:8", "2:7"])
@@ -70,9 +70,10 @@ class OneNode(Upgraded):
         shell(cluster, "ln -s var/lib /data; mkdir /mnt; mount -t tmpfs none /mnt; touch /mnt/x")
         points = [point["number"] for point in cluster.moments() if point["kind"] != "scheduled"]
         for path, code, words in (
-                ("var", USAGE, "absolute"), ("/var/../etc", USAGE, "`..`"), ("//", USAGE, "no file"),
-                ("/run/app", USAGE, "each boot"), ("/var/lib/ap", FAILED, "does not exist"),
-                ("/data/app", FAILED, "/data is a symbolic link"), ("/mnt/x", FAILED, "mount point"),
+                ("var", USAGE, "absolute"), ("/var/../etc", USAGE, "`..`"),
+                ("//", USAGE, "no file"), ("/run/app", USAGE, "each boot"),
+                ("/var/lib/ap", FAILED, "does not exist"), ("/mnt/x", FAILED, "mount point"),
+                ("/data/app", FAILED, "/data is a symbolic link"),
                 ("/things", FAILED, "Python objects")):
             self.assertExit(rewind(cluster, "before", *KEEP, "--keep", path), code, words)
         self.assertEqual([point["number"] for point in cluster.moments()
@@ -90,8 +91,8 @@ class OneNode(Upgraded):
 
 @release
 class Interrupted(Upgraded):
-    def kill_at(self, cluster, moment, words):
-        command = [EIDOLON, "rewind", cluster.directory, moment, "--yes", *KEEP]
+    def kill_at(self, cluster, point, words):
+        command = [EIDOLON, "rewind", cluster.directory, point, "--yes", *KEEP]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
             said = ""
             while words not in said and (line := process.stderr.readline()):
@@ -164,7 +165,8 @@ class PostgreSQL(TestCase):
         cluster = self.cluster(1, start=False, system=debian_system.tar("postgresql"),
                                world_memory=1024)
         cluster.start(900)
-        shell(cluster, "rm /etc/systemd/system/multi-user.target; systemctl enable --now postgresql")
+        shell(cluster, "rm /etc/systemd/system/multi-user.target; "
+                       "systemctl enable --now postgresql@15-main")
         self.ask(cluster, "create table samples (n int primary key); "
                           "insert into samples select generate_series(1, 100)")
         version = shell(cluster, "dpkg-query -W postgresql-15")
