@@ -3,7 +3,9 @@
 import re
 import subprocess
 
+import compat
 import debian_system
+import earlier_releases
 from lab import EIDOLON, FAILED, OK, USAGE, TestCase, wait_until
 from sets import on_qemu, release, slow
 
@@ -39,8 +41,7 @@ def rewind(cluster, *words):
 
 
 class Upgraded(TestCase):
-    def upgraded(self, nodes):
-        cluster = self.cluster(nodes=nodes, system="small")
+    def upgraded(self, cluster):
         shell(cluster, LOGGER)
         cluster.execute("root.things = ['old']")
         cluster.command("history", "keep", "before")
@@ -64,7 +65,7 @@ class Upgraded(TestCase):
 @slow
 class OneNode(Upgraded):
     def test_programs_go_back_and_kept_paths_stay(self):
-        cluster = self.upgraded(1)
+        cluster = self.upgraded(self.cluster(nodes=1, system="small"))
         self.assertExit(cluster.try_command("rewind", "before"), FAILED,
                         "8 files have changed", "add --keep PATH", "pass --yes")
         shell(cluster, "ln -s var/lib /data; mkdir /mnt; mount -t tmpfs none /mnt; touch /mnt/x")
@@ -107,7 +108,7 @@ class Interrupted(Upgraded):
             self.assertExit(cluster.try_command(*other), FAILED, "with the same paths")
 
     def test_repetition_finishes_it_from_each_step(self):
-        cluster = self.upgraded(3)
+        cluster = self.upgraded(self.cluster(nodes=3, system="small"))
         self.kill_at(cluster, "before", "reading the files")
         self.assertEqual(cluster.command("get", "/opt/app/release", "-"), "2\n")
         self.kill_at(cluster, "last", "into a fresh Linux layer")
@@ -134,6 +135,19 @@ class Interrupted(Upgraded):
                         "the old world is unchanged")
         self.assertEqual(int(shell(cluster, "stat -c %s /data/new")), mib << 20)
         cluster.wait_ok()
+
+
+@release
+@earlier_releases.needs(compat.PREVIOUS)
+class PreviousRelease(Upgraded):
+    def test_its_restore_point_boots_with_the_kept_paths(self):
+        cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
+                                          release=compat.PREVIOUS)
+        self.upgraded(cluster.old)
+        cluster.command("upgrade", timeout_s=900)
+        self.assertExit(rewind(cluster, "before", *KEEP), OK)
+        self.assert_kept(cluster)
+        compat.assert_code_is_current(self, cluster)
 
 
 BROKEN_PACKAGE = """mkdir -p /tmp/p/DEBIAN /tmp/p/usr/lib/postgresql/15/bin; cd /tmp/p

@@ -125,7 +125,9 @@ ARGUMENTS = {
     "put": {"PATH": "DIR compose.yaml ./compose.yaml => one would replace the other",
             "--to": "every_command put_and_get", "--yes": "slips put_typed_like_cp"},
     "get": {"OBJECT": f"DIR {'x' * 5000} => too long", "PATH": "DIR x '' => PATH is empty",
-            "--at": "past one_thing_comes_back", "--to": "DIR x --to y => goes with --at"},
+            "--at": "past one_thing_comes_back", "--to": "DIR x --to y => goes with --at",
+            "--backup": "compose.yaml x --backup 1 => not a directory",
+            "--passphrase-file": "DIR x --passphrase-file y => is a cluster"},
     "history keep": {"NAME": "DIR a/b => a/b"},
     "history drop": {"MOMENT": "DIR 10m => 10m"},
     "history retention": {"--every": "DIR --every 90s => from 1m to 1d",
@@ -138,7 +140,8 @@ ARGUMENTS = {
     "object upgrade": dict.fromkeys(["--dry-run", "--yes"], "object_transfer interrupted_upgrade"),
     "object export": dict.fromkeys(["PATH", "FILE"], "object_transfer graph_reaches"),
     "object import": dict.fromkeys(["FILE", "PATH"], "object_transfer graph_reaches"),
-    "rewind": dict.fromkeys(["MOMENT", "--yes"], "every_command restore_point_is_kept"),
+    "rewind": dict.fromkeys(["MOMENT", "--yes"], "every_command restore_point_is_kept")
+    | {"--keep": "DIR 1 --keep srv => an absolute path"},
     "desktop": {"--open": "data_loss desktop_opens"},
     "object grant": {"PATH": "HOSTED / => must name an object",
                      "--methods": "HOSTED /a --methods a,,b => --methods takes"},
@@ -326,8 +329,8 @@ class Parser(lab.TestCase):
         for name in forms():
             for option, _, kind in (each.partition(" ") for each in accepted_options(name)):
                 once = [option, valid(kind)] if kind else [option]
-                if option not in ("--env", "--package", "--file", "--env-file", "--profile",
-                                  "--discard"):
+                if (name, option) != ("rewind", "--keep") and option not in (
+                        "--env", "--package", "--file", "--env-file", "--profile", "--discard"):
                     self.refuse([*name.split(), *once, *once], f"{option} is given twice")
                 self.refuse([*name.split(), option if kind else f"{option}=no"],
                             "needs a value" if kind else "takes no value")
