@@ -1,6 +1,8 @@
 """Records go by value to and from an application."""
 
 import json
+import subprocess
+from pathlib import Path
 
 from sets import slow
 from with_objects import ANN, ObjectsTest
@@ -49,6 +51,50 @@ class Hotel:
         return [Guest("ann")] * count + [Guest(str(number)) for number in range(count)]
     def __getitem__(self, kind: Kind):
         return self.rates
+"""
+BILLS = """
+import dataclasses, typing, uuid
+eidolon.application()
+record, assign = dataclasses.dataclass(frozen=True), object.__setattr__
+@record
+class Taxed:
+    cents: int
+    def __post_init__(self): assign(self, "cents", self.cents * 119 // 100)
+@record
+class Untaxed:
+    cents: int
+@record
+class Keyed:
+    key: uuid.UUID = dataclasses.field(default_factory=uuid.uuid4, init=False)
+@record
+class Logged:
+    log: list
+    def __post_init__(self): self.log.append("made")
+@record
+class Outer:
+    bill: Taxed
+@record
+class Tidy:
+    name: str
+    sizes: typing.Iterable[int]
+    weight: float = 0
+    rows: typing.Sequence[int] = ()
+    letters: int = dataclasses.field(init=False)
+    _cache: dict = dataclasses.field(default_factory=dict)
+    def __post_init__(self):
+        if min(self.sizes) < 0: raise ValueError("sizes must be positive")
+        assign(self, "name", self.name.strip().lower()); assign(self, "letters", len(self.name))
+        assign(self, "sizes", frozenset(self.sizes)); assign(self, "rows", tuple(self.rows))
+@record
+class Derived:
+    side: int
+    _area: int = dataclasses.field(init=False)
+    def __post_init__(self): assign(self, "_area", self.side ** 2)
+class Book:
+    bill = None
+    def enter(self, bill: Taxed | Untaxed | Keyed | Logged | Outer | Tidy): self.bill = bill
+    def last(self): return self.bill
+root.book, book = Book(), eidolon.connect("/book")
 """
 IMPORT = "sys.path.append('/app'); from inn import *\n"
 
@@ -113,6 +159,37 @@ class Records(ObjectsTest):
                 self.assertRegex(answer := self.call(*request), "^-32602 ")
                 self.assertIn(words, answer)
         self.prints("print(root.hotel.bookings, root.hotel.kind)", "[] Kind.SINGLE")
+
+    def test_an_argument_that_its_constructor_would_change_is_refused(self):
+        self.value(BILLS)
+        for field, sent in [("cents", "Taxed(100)"), ("key", "Keyed()"), ("log", "Logged([])"),
+                            ("bill.cents", "Outer(Taxed(100))")]:
+            self.raises(f"parameter bill.{field}: the constructor of", f"book.enter({sent})")
+        self.prints("print(root.book.bill)", "None")
+
+    def test_an_argument_passes_its_constructor_for_every_caller(self):
+        self.value(BILLS)
+        self.raises("must be positive", "forged = Tidy('a', {1}); assign(forged, 'sizes', {-1}); "
+                                        "book.enter(forged)")
+        self.prints("""
+            sent = Tidy(" A ", {8, 0, 16}, float("nan"))
+            book.enter(sent); print(root.book.bill.name, root.book.bill.sizes == sent.sizes)
+            book.enter({"cents": 100}); print(root.book.bill)""", "a True\nTaxed(cents=119)")
+
+    def test_a_result_skips_its_constructor(self):
+        self.value(BILLS)
+        self.prints("""
+            for kept in Outer(Taxed(100)), Keyed(), Logged([]), Tidy("a", {1}, rows=[2]):
+                root.book.bill = kept
+                print(book.last() == kept == book.bill)
+            root.book.bill = Derived(2); print(type(book.last()).__name__, book.last().side)
+            """, "True\n" * 4 + "Record 2")
+
+    @slow
+    def test_pydantic_models_are_records(self):
+        program = Path(__file__).with_name("pydantic_records.py")
+        done = subprocess.run(["/usr/bin/python3", "-IB", program], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_no_argument_ends_with_its_caller_unless_it_is_a_grant(self):
         self.gives("""

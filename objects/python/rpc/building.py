@@ -1,6 +1,9 @@
 """Builds an application's records from decoded JSON, as annotations say, and checks the rest.
 
 A server constructs only classes that an annotation names, whatever name a record has come with.
+An argument passes its constructor, and must then equal what a Python caller has sent. A result
+has passed it at the server, and is built without.
+
 The functions recurse as deep as the value is nested, which `codec.parse` bounds."""
 
 from __future__ import annotations
@@ -15,7 +18,7 @@ import typing
 from collections import abc
 from typing import Any
 
-from _rpc import access, client, codec, limits, records, signatures
+from _rpc import access, client, codec, limits, models, records, signatures
 from _rpc.records import Member, Record
 
 Names = dict[str, Any]  # in which an annotation that is a string is evaluated
@@ -27,6 +30,7 @@ CLASS_OF_ARRAY: dict[object, Any] = {
     **dict.fromkeys((abc.Iterable, abc.Collection, abc.Sequence, abc.MutableSequence), list),
     **dict.fromkeys((abc.Set, abc.MutableSet), set)}
 MAPPINGS = (dict, abc.Mapping, abc.MutableMapping, collections.OrderedDict, collections.Counter)
+READ_ONLY_SETS = (abc.Iterable, abc.Collection, abc.Set)
 ALIASES_MAX = 16  # strings that name strings
 
 
@@ -112,6 +116,56 @@ def scalar(cls: Any, value: Any, place: str) -> Any:
     return access.MISSING
 
 
+class Form(codec.Encoder):
+    """Encodes values so that they can be compared, even after a constructor has changed them."""
+
+    def __init__(self) -> None:
+        super().__init__(lambda value: value, has_records=True)
+
+    def encode(self, value: Any, depth: int = 0) -> Any:
+        made = super().encode(value, depth)
+        return sorted(made, key=repr) if isinstance(value, (set, frozenset)) else made
+
+    def named(self, tag: str, value: object, content: object, depth: int) -> Any:
+        made = self.encode(content, depth + 1)
+        return made if tag == "$enum" else (records.name_of(value).partition(":")[2], made)
+
+
+def forms_of(fields: dict[str, Any], place: str) -> dict[str, Any]:
+    encode = Form().encode
+    return {name: construct(place, encode, value) for name, value in fields.items()}
+
+
+def construct_unchanged(sent: Record, fields: dict[str, Any], make: abc.Callable[[], Any],
+                        place: str) -> Any:
+    """`fields` are those of `sent` as their annotations have built them."""
+    as_sent, as_built = forms_of(vars(sent), place), forms_of(fields, place)
+    made = make()
+    as_made = forms_of(records.fields_of(made), place)
+    for name in as_sent:
+        if as_made.get(name, access.MISSING) not in (as_sent[name], as_built[name]):
+            raise Mismatch(f"{place}.{name:.40}", f"the constructor of {type(made).__name__} "
+                           "changes this field, so the record would not arrive as it was sent; "
+                           "let it keep the values that it is given, or send a dict")
+    return made
+
+
+def validate(cls: Any, fields: dict[Any, Any], place: str) -> Any:
+    """The constructor of a model. `fields` may have their names or their aliases."""
+    keywords = models.keywords_of(cls)
+    for name in fields:
+        if not access.is_public(name) and name not in keywords.values():
+            raise Mismatch(f"{place}.{name!s:.40}", f"{cls.__name__} has no such field")
+    is_by_name = fields.keys() <= keywords.keys()
+    try:
+        return cls(**{keywords[name] if name in keywords and (
+            is_by_name or keywords[name] not in fields) else name: value
+            for name, value in fields.items()})
+    except (ValueError, TypeError, ArithmeticError) as error:
+        first = getattr(error, "errors", lambda: [{"loc": (), "msg": str(error)}])()[0]
+        raise Mismatch(".".join(map(str, (place, *first["loc"]))), first["msg"]) from None
+
+
 class Builder:
     """For one call, since a deployment changes classes in place."""
 
@@ -157,7 +211,11 @@ class Builder:
         """The alternative that has the value's class, or else the first that fits."""
         name = value._name if isinstance(value, Record) else records.name_of(value)
         parts = [resolve(part, names) for part in typing.get_args(hint)]
-        parts.sort(key=lambda part: getattr(part, "__qualname__", "") != name.partition(":")[2])
+        own = [part for part in parts
+               if getattr(part, "__qualname__", "") == name.partition(":")[2]]
+        parts = own + [part for part in parts if part not in own]
+        if own and type(value) is Record:  # if its own class refuses it, it becomes no other
+            parts = own
         failures = []
         for part in parts:
             try:
@@ -176,6 +234,10 @@ class Builder:
         items = [self.build(item, part, names, f"{place}[{index}]")
                  for index, (item, part) in enumerate(zip(value, parts))]
         cls = CLASS_OF_ARRAY[origin]
+        if self.is_result and cls is list and type(value) is tuple:
+            cls = tuple
+        elif self.is_result and type(value) is set and origin in READ_ONLY_SETS:
+            cls = frozenset
         return cls(construct(place, codec.as_keys, items) if cls in (set, frozenset) else items)
 
     def mapping(self, value: Any, of_key: Any, of_item: Any, names: Names, place: str) -> Any:
@@ -194,19 +256,23 @@ class Builder:
         if type(value) is Member:
             return self.instance(value["value"], cls, place)
         if type(value) in (dict, Record) and records.is_frozen(cls):
-            return self.dataclass(value if type(value) is dict else vars(value), cls, place)
+            return self.dataclass(value, cls, place)
+        if type(value) in (dict, Record) and models.is_model(cls):
+            return self.model(value, cls, place)
         if typing.is_typeddict(cls) and type(value) is dict:
             return self.fields(value, cls, list(cls.__annotations__), cls.__required_keys__, place)
         if issubclass(cls, tuple) and hasattr(cls, "_fields") and type(value) in (list, tuple):
             if len(value) > len(cls._fields):
                 raise Mismatch(place, f"expected {len(cls._fields)} items, got {len(value)}")
             fields = self.fields(dict(zip(cls._fields, value)), cls, cls._fields, (), place)
+            if self.is_result and len(fields) == len(cls._fields):
+                return tuple.__new__(cls, fields.values())
             return construct(place, cls, **fields)
         if (made := scalar(cls, value, place)) is not access.MISSING:
             return made
         if getattr(cls, "_is_protocol", False) or cls is collections.defaultdict:
             return self.unannotated(value, place)
-        is_reference = type(value) is client.Proxy and not records.is_frozen(cls) and (
+        is_reference = type(value) is client.Proxy and not records.is_record(cls) and (
             cls.__module__ not in ("builtins", "datetime", "decimal"))
         if is_reference or not typing.is_typeddict(cls) and isinstance(value, cls) and (
                 cls is not int or type(value) is not bool):
@@ -223,19 +289,59 @@ class Builder:
         raise Mismatch(place, f"expected a value of {cls.__name__}: " + ", ".join(
             repr(access.preview(one)) for one in list(cls)[:20]))
 
-    def dataclass(self, given: dict[Any, Any], cls: Any, place: str) -> Any:
+    def dataclass(self, value: Any, cls: Any, place: str) -> Any:
         import dataclasses
 
         public = [field for field in dataclasses.fields(cls) if access.is_public(field.name)]
         required = [field.name for field in public if field.init and (
             field.default is field.default_factory is dataclasses.MISSING)]
-        fields = self.fields(given, cls, [field.name for field in public], required, place)
-        computed = {field.name: fields.pop(field.name) for field in public
-                    if not field.init and field.name in fields}
-        made = construct(place, cls, **fields)
-        for name, value in computed.items() if self.is_result else ():
-            object.__setattr__(made, name, value)
+        fields = self.fields(value if type(value) is dict else vars(value), cls,
+                             [field.name for field in public], required, place)
+        if not self.is_result:
+            make = functools.partial(construct, place, cls, **{
+                field.name: fields[field.name] for field in public
+                if field.init and field.name in fields})
+            return make() if type(value) is dict else construct_unchanged(
+                value, fields, make, place)
+        made = object.__new__(cls)
+        for field in dataclasses.fields(cls):
+            if field.name not in fields and field.default_factory is not dataclasses.MISSING:
+                fields[field.name] = field.default_factory()
+            if fields.setdefault(field.name, field.default) is dataclasses.MISSING:
+                raise Mismatch(f"{place}.{field.name}", "only the constructor gives it a value")
+            object.__setattr__(made, field.name, fields[field.name])
         return made
+
+    def model(self, value: Any, cls: Any, place: str) -> Any:
+        """pydantic judges the fields. It gets plain JSON as that is, for its own conversions."""
+        hints, names = models.hints_of(cls), names_of(cls)
+        given = value if type(value) is dict else vars(value)
+        fields = {name: self.field_of_model(item, hints.get(name, Any), names, f"{place}.{name}",
+                                            is_json=given is value and not self.is_result)
+                  for name, item in given.items()}
+        if self.is_result:
+            takes_extra = models.setting(cls, "extra") == "allow"
+            if hints.keys() - fields.keys() or fields.keys() - hints.keys() and not takes_extra:
+                raise Mismatch(place, f"{cls.__name__} has other fields")
+            made = models.without_constructor(cls, fields)
+        elif given is value:
+            return validate(cls, fields, place)
+        else:
+            made = construct_unchanged(value, fields, lambda: validate(cls, fields, place), place)
+        models.given(made).difference_update(getattr(value, "_unset", ()))
+        return made
+
+    def field_of_model(self, value: Any, hint: Any, names: Names, place: str, is_json: bool) -> Any:
+        """As it has come, if it has no record in it and is JSON or does not fit its annotation."""
+        try:
+            return self.unannotated(value, place) if is_json else self.build(
+                value, hint, names, place)
+        except Mismatch as mismatch:
+            if is_json:
+                return self.build(value, hint, names, place)
+            with contextlib.suppress(Mismatch):
+                return self.unannotated(value, place)
+            raise mismatch
 
     def fields(self, given: dict[Any, Any], cls: type, permitted: abc.Sequence[str],
                required: abc.Iterable[str], place: str) -> dict[str, Any]:
@@ -294,6 +400,6 @@ def of_result(record: Record) -> object:
         for part in name.split("."):
             cls = vars(cls)[part]
         if isinstance(cls, enum.EnumMeta) if type(record) is Member else (
-                records.is_frozen(cls) and not access.is_library(cls.__module__)):
+                records.is_record(cls) and not access.is_library(cls.__module__)):
             return Builder(is_result=True).instance(record, cls, name)
     return records.plain(record)

@@ -87,13 +87,13 @@ def decode(value: Any, of_token: Callable[[str], object], of_record: OfRecord | 
         return {key: decode(item, of_token, of_record) for key, item in value.items()}
     (tag, content), = value.items()
     try:
-        if tag in ("$record", "$enum", "$set", *TAG_OF_RECORD.values()):
+        if tag in ("$record", "$enum", "$set", "$tuple", *TAG_OF_RECORD.values()):
             if of_record is None:
                 raise ValueError("the object's code has not called eidolon.application()")
             if type(content) is list and tag not in TAG_OF_RECORD.values():
                 parts = decode(content, of_token, of_record)
-                if tag == "$set":
-                    return set(as_keys(parts))
+                if tag in ("$set", "$tuple"):
+                    return set(as_keys(parts)) if tag == "$set" else tuple(parts)
                 return of_record(decode_record(tag, parts))
         if tag == "$map" and type(content) is list:
             return decode_map(decode(content, of_token, of_record))
@@ -107,13 +107,15 @@ def decode(value: Any, of_token: Callable[[str], object], of_record: OfRecord | 
 
 
 def decode_record(tag: str, parts: list[Any]) -> records.Record:
-    if len(parts) != 2 or type(parts[0]) is not str:
+    if len(parts) not in (2, 2 + (tag == "$record")) or type(parts[0]) is not str:
         raise ValueError("it must be an array of a class's name and its content")
     if tag == "$enum":
         return records.Member(parts[0], {"value": parts[1]})
     if type(parts[1]) is not dict or not all(
             type(name) is str and not name.startswith("_") for name in parts[1]):
         raise ValueError("its fields must be an object with public names")
+    if parts[2:] and (type(parts[2]) is not list or any(type(one) is not str for one in parts[2])):
+        raise ValueError("its unset fields must be an array of names")
     return records.Record(*parts)
 
 
@@ -234,14 +236,19 @@ class Encoder:
             return self.encode(str(value), depth)
         if self.has_records and name in TAG_OF_RECORD:
             return self.tagged(TAG_OF_RECORD[name], time_as_text(value))
-        if self.has_records and (kind is records.Record or records.is_frozen(kind)):
+        if self.has_records and (kind is records.Record or records.is_record(kind)):
             return self.named("$record", value, records.fields_of(value), depth)
         return self.of_object(value)
 
     def named(self, tag: str, value: object, content: object, depth: int) -> Any:
         if not self.names_classes:
             return self.encode(content, depth + 1)
-        return {tag: self.encode([records.name_of(value), content], depth + 1)}
+        unset = records.unset_of(value)
+        parts = self.encode([records.name_of(value), content, *[unset] * bool(unset)], depth + 1)
+        for name in records.hidden_tuples(value) if tag == "$record" else ():
+            if name in parts[1]:  # not a ClassVar
+                parts[1][name] = {"$tuple": parts[1][name]}
+        return {tag: parts}
 
     def tagged(self, tag: str, text: str) -> dict[str, str]:
         self.spend(len(text))
