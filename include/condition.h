@@ -16,6 +16,7 @@ enum { CONDITION_TEXT_BYTES = 160 }; /* what is wrong; the advice follows it in 
 #define CONDITION_CRASH_LOOP_NOTICE "- crash-loop "
 #define CONDITION_WORLD_FULL_NOTICE "- full"
 #define CONDITION_FAILED_NOTICE "- failed "
+#define CONDITION_ALARMS_NOTICE "- alarm-failed "
 
 enum condition_kind {
     CONDITION_WORLD_HANGS,
@@ -57,6 +58,7 @@ enum condition_kind {
     CONDITION_DIVERGED,
     CONDITION_TASK_FAILING,
     CONDITION_TASK_OVERDUE,
+    CONDITION_ALARM_FAILED,
     CONDITION_KINDS,
 };
 
@@ -186,6 +188,12 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_TASK_OVERDUE] = {"task-overdue", EVENT_PYTHON, true,
                                 "see what its session does: eidolon session show DIR SESSION\n"
                                 "a scan that hangs ends when you run the program again"},
+    [CONDITION_ALARM_FAILED] =
+        {"alarm-failed", EVENT_PYTHON, true,
+         "see why: eidolon exec DIR 'import eidolon; eidolon.alarms(failed=True)'\n"
+         "remove the cause, then repeat them: eidolon exec DIR 'for a in "
+         "eidolon.alarms(failed=True): a.repeat()'\n"
+         "or give them up in the same way, with a.cancel()"},
 };
 
 #endif

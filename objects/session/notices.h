@@ -29,6 +29,7 @@ enum world_notice {
     NOTICE_FULL,
     NOTICE_SERVERS,
     NOTICE_FAILED,
+    NOTICE_ALARMS,
 };
 
 /* Set a notice of the world itself, evicting a session's if necessary:
@@ -38,6 +39,7 @@ enum world_notice {
  *   - servers lost_ms N point N    the same for a server that has not saved its objects
  *   - crash-loop NAME...           services that keep restarting
  *   - failed N                     so many units have failed
+ *   - alarm-failed N NAME          so many alarms of `eidolon.call_at` have failed; the last one
  *   - full                        little space is left for files
  *
  * An empty text removes it. */

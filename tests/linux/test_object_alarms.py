@@ -1,5 +1,7 @@
 """`eidolon.call_at`."""
 
+import re
+
 from sets import release, slow
 from with_objects import ObjectsTest
 
@@ -22,7 +24,7 @@ class WithClock(ObjectsTest):
     def setUp(self):
         super().setUp()
         self.value(CLOCK)
-        self.addCleanup(self.value, "for alarm in eidolon.alarms(): alarm.cancel()")
+        self.addCleanup(self.value, "for alarm in alarms.unfinished(): alarm.cancel()")
 
 
 class Alarms(WithClock):
@@ -64,6 +66,8 @@ class Alarms(WithClock):
             Plain.crash = lambda self: ctypes.string_at(0)
             eidolon.call_at(0, clock.crash); eidolon.call_at(0, clock.ring, 1)""")
         self.until("rung")
+        self.prints("print(*[one.error for one in eidolon.alarms(failed=True)])",
+                    "Refusal: the method has crashed: Segmentation fault")
 
     def test_a_loaded_one_waits_until_it_is_scheduled(self):
         self.prints("""
@@ -104,6 +108,48 @@ class Alarms(WithClock):
         output, _ = self.world.exec("import control, eidolon\ncontrol.task\n"
                                     "eidolon.call_at(0, print)", "plant")
         self.assertIn("a control loop's own process", output)
+
+
+class Failed(WithClock):
+    def setUp(self):
+        super().setUp()
+        self.value("""
+            eidolon.application()
+            first = eidolon.call_at(0, clock.later)
+            async def divide(self): await asyncio.sleep(0); 1 / 0
+            Plain.divide = divide
+            second = eidolon.call_at(1, clock.divide); eidolon.call_at(2, clock.ring, 0)""")
+        self.until("len(eidolon.alarms(clock, failed=True)) == 2 and rung")
+
+    def notices(self):
+        page = bytes.fromhex(self.world.command("notices")).decode("latin-1")
+        return re.findall("- alarm[^\0]*", page)
+
+    def test_they_are_kept_and_counted_until_each_is_repeated_or_cancelled(self):
+        self.prints("print(eidolon.alarms(), eidolon.alarms(rung, failed=True), second.error)",
+                    "[] [] ZeroDivisionError: division by zero")
+        self.assertEqual(self.notices(), ["- alarm-failed 2 Plain.divide"])
+        self.prints("print(second.cancel(), second.cancel(), second.repeat(), second.error)",
+                    "True False False None")
+        self.assertEqual(self.notices(), ["- alarm-failed 1 Plain.later"])
+        self.prints("first.arguments = (7,); print(first.repeat(), first.repeat() and rung)",
+                    "True False")
+        self.until("not alarms.unfinished()")
+        self.prints("print(rung, first.error)", "[0, 7] None")
+        self.assertEqual(self.notices(), [])
+
+    def test_one_that_fails_again_is_kept_again(self):
+        self.value("Plain.divide = lambda self: rung[9]; second.repeat()")
+        self.until("'IndexError' in (second.error or '')")
+        self.assertEqual(self.notices(), ["- alarm-failed 2 Plain.divide"])
+
+    def test_a_failed_block_gives_them_back(self):
+        self.prints("""
+            try:
+                with alarms.undoable(): second.cancel(); 1 / 0
+            except ZeroDivisionError:
+                print(eidolon.alarms(failed=True) == [first, second], second.error[:4])
+            """, "True Zero")
 
 
 class Many(WithClock):

@@ -366,6 +366,28 @@ class MovesTest(ProjectTest):
             key.copier.keys = [key]""")})
         self.assertIn("before its keys had their attributes", self.move())
 
+    def test_failed_alarm_moves_and_one_that_was_cut_arrives_as_failed(self):
+        self.deploy({"bell.py": application("""
+            import time
+            class Bell:
+                rung, is_stuck = 0, False
+                def ring(self): self.rung += 1 // self.divisor
+                def hang(self): self.is_stuck = True; time.sleep(1e6)"""),
+                     "main.py": textwrap.dedent("""
+            import bell, eidolon, time
+            root.bell = bell.Bell()
+            eidolon.call_at(0, root.bell.ring), eidolon.call_at(1, root.bell.hang)
+            while not root.bell.is_stuck: time.sleep(0.01)""")})
+        for _ in range(2):
+            self.assert_complete(self.move())
+            self.run_source("import eidolon, time")
+            self.check("[one.error[:20] for one in eidolon.alarms(failed=True)], eidolon.alarms()",
+                       (["AttributeError: 'Bel", "it was still running"], []))
+            self.assertIn(b"- alarm-failed 2 Bell.hang",
+                          bytes.fromhex(self.world.command("notices")))
+        self.run_source("root.bell.divisor = 1; eidolon.alarms(failed=True)[0].repeat()\n"
+                        "while not root.bell.rung: time.sleep(0.01)")
+
     @slow
     def test_pydantic_models_are_deployed_and_move(self):
         self.packages = debian_packages("pydantic/*.py", "typing_extensions.py")
@@ -383,3 +405,16 @@ class MovesTest(ProjectTest):
                        "Guest(name='cy').name", ("Bob", [1], True, True, "CY"))
             self.run_source("del Guest, ann")
             self.assert_complete(self.move())
+
+    @slow
+    def test_pydantic_models_go_by_value(self):
+        self.world.bring(debian_packages("pydantic/*.py", "typing_extensions.py"))
+        self.deploy({"guests.py": GUESTS % ("title", ""), "main.py": textwrap.dedent("""
+            from guests import Guest
+            class Desk:
+                def pair(self, guest: Guest): return Guest(name="cy", friend=guest)
+            root.desk = Desk()""")})
+        self.run_source("import eidolon; from guests import Guest; ann = Guest(name='ann')")
+        self.check("[eidolon.connect('/desk').pair(one).friend.name for one in "
+                   "(ann, {'name': 'bob'})], type(eidolon.connect('/desk').pair(ann)) is Guest",
+                   (["Ann", "Bob"], True))

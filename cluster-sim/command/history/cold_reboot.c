@@ -12,6 +12,7 @@
 #include "cluster-sim/command/client/shell.h"
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/nodes.h"
+#include "cluster-sim/command/history/objects/pause.h"
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/operation.h"
@@ -37,6 +38,7 @@ struct reboot {
     const struct kept_paths *kept; /* ... and NULL */
     uint64_t room_bytes;           /* for files, as the old world has reported; 0: unknown */
     struct cold_marker marker;
+    struct pause pause;
     unsigned before_halt; /* the undo point in which programs still run; 0: there was no halt */
     bool has_old_world;   /* it has not been reset yet */
     bool may_reset;       /* the stopped world has nothing that the marker lacks */
@@ -271,11 +273,21 @@ static enum outcome shut_down(struct reboot *reboot, const struct system_look *l
     TRY(check_room(cluster, look->files_bytes, 1));
     const uint64_t frames_bytes = look->files_bytes + look->programs_bytes + look->free_bytes;
     reboot->room_bytes = frames_bytes - frames_bytes / PROGRAMS_SHARE;
+    const bool moves_objects = look->python >= PYTHON_THERE && reboot->target == 0;
+    reboot->pause = (struct pause){cluster, what, at_once, 0};
     if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {
+        TRY(moves_objects ? pause_try(&reboot->pause) : OUTCOME_OK); /* services call as they stop */
         TRY(keep(cluster, "-", &reboot->before_halt));
         progress("the world as it is now is kept as restore point %u", reboot->before_halt);
         halt(cluster);
+    }
+    if (moves_objects && !world_is_unresponsive(cluster) &&
+        pause_begin(&reboot->pause) != OUTCOME_OK) {
+        if (reboot->before_halt != 0 && system_reboot(cluster, what, false) == OUTCOME_OK) {
+            progress("the system boots again");
+        }
+        return OUTCOME_FAILED;
     }
     return suspend(cluster);
 }
@@ -284,6 +296,9 @@ static void give_up(struct reboot *reboot)
 {
     const struct cluster *cluster = reboot->cluster;
     const enum status result = nodes_change(cluster, "resume", &call);
+    if (result == STATUS_OK) {
+        pause_end(&reboot->pause);
+    }
     if ((result != STATUS_OK && result != STATUS_REFUSED) || drop_marker(reboot) != OUTCOME_OK) {
         progress("the old world is kept; look at: %s status %s", command_name(), cluster->shown);
     } else if (result == STATUS_OK && reboot->before_halt != 0 && !world_is_unresponsive(cluster) &&

@@ -18,7 +18,9 @@
 #include "objects/world/services/places.h"
 
 static const struct command_option force_option = {
-    "--force", .help = "kill all programs without stopping the services"};
+    "--force",
+    .help = "kill all programs without stopping the services; with --cold, also go on if a call "
+            "or alarm does not return"};
 static const struct command_option cold_option = {
     "--cold", .help = "also replace the Linux layer; Python's threads end"};
 

@@ -25,10 +25,30 @@ add(struct node_status *node, enum condition_kind kind, const char *format, ...)
     return condition;
 }
 
+unsigned status_conditions_failed_alarms(const struct node_status *host, const char **last)
+{
+    for (unsigned at = 0; at < host->notice_count; at++) {
+        const char *text = host->notices[at].text;
+        unsigned count = 0;
+        int end = 0;
+        if (sscanf(text, CONDITION_ALARMS_NOTICE "%9u %n", &count, &end) == 1) {
+            *last = text + end;
+            return count;
+        }
+    }
+    return 0;
+}
+
 static void derive_from_world(struct node_status *node)
 {
     const struct world_health *health = &node->health;
     char when[TIMESTAMP_BYTES];
+    const char *last_alarm = "";
+    const unsigned failed_alarms = status_conditions_failed_alarms(node, &last_alarm);
+    if (failed_alarms > 0) {
+        add(node, CONDITION_ALARM_FAILED, "alarms have failed: %u, of which the last is %s",
+            failed_alarms, last_alarm);
+    }
     if (health->stalled_ms >= STATUS_HANGS_MS) {
         add(node, CONDITION_WORLD_HANGS,
             "the world hangs: no program has run for %" PRIu64 " s of computing",

@@ -22,4 +22,7 @@ json_t *status_conditions_json(const struct cluster *cluster, const struct clust
 const char *status_conditions_expand(const struct cluster *cluster, const char *text,
                                      uint64_t number);
 
+/* How many alarms of `eidolon.call_at` have failed. If any has, *last names the last one. */
+unsigned status_conditions_failed_alarms(const struct node_status *host, const char **last);
+
 #endif

@@ -273,6 +273,8 @@ struct status_fields status_world_fields(const struct cluster *cluster,
     const bool has_memory = host->past.memory_bytes != 0, has_health = health->isolation[0] != 0;
     const bool is_isolated = status_is_isolated(health);
     const char *unisolated = strcmp(health->isolation, "off") == 0 ? "off" : "none";
+    const char *last_alarm;
+    const unsigned failed_alarms = status_conditions_failed_alarms(host, &last_alarm);
     return (struct status_fields){{
         {"name", text("main", true)},
         {"host", nonzero(status->host)},
@@ -313,6 +315,8 @@ struct status_fields status_world_fields(const struct cluster *cluster,
         {"failed_services", failed_services(look)},
         {NULL, failed_count(look, host), "eidolon_world_failed_services",
          "Units and containers that have failed."},
+        {"failed_alarms", number(failed_alarms, status->host != 0), "eidolon_world_failed_alarms",
+         "Alarms of Python objects that have failed, and were neither repeated nor cancelled."},
         {"isolation", text(is_isolated ? "on" : unisolated, status->host != 0)},
         {"isolation_method", text(health->isolation, is_isolated)},
         {"hangs", flag(health->stalled_ms >= STATUS_HANGS_MS, has_health)},

@@ -20,7 +20,7 @@ groups:
 
       - alert: EidolonCondition
         expr: >
-          eidolon_condition{kind!~"task-.*"} == 1
+          eidolon_condition{kind!~"task-.*|alarm-failed"} == 1
           unless (
             eidolon_condition{kind=~"kernel-trial|sizes-pending|keys-exposed|cold-reboot|link-.*|leader-far|disk-slow"}
             and on (cluster, cluster_id) eidolon_operation_running == 1
@@ -40,6 +40,11 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "Failed services in {{ $labels.cluster }}: {{ $value }}"}
+
+      - alert: EidolonAlarmFailed
+        expr: eidolon_world_failed_alarms > 0
+        labels: {severity: warning}
+        annotations: {summary: "Failed alarms of objects in {{ $labels.cluster }}: {{ $value }}"}
 
       - alert: EidolonTaskFailing
         expr: eidolon_task_failing == 1 or increase(eidolon_task_failures_total[10m]) > 0

@@ -125,7 +125,7 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     def rounds(self) -> Iterator[list[Any]]:
         alarms = imports.shared.get("_sessions.alarms")
-        waiting = alarms.pending() if alarms else []
+        waiting = alarms.unfinished() if alarms else []
         self.steps += [(modules.declare, names) for names in self.session_names
                        if names["__program__"].turns]
         if self.takes_all:

@@ -5,7 +5,9 @@
 2. One that is due moves from `heap` to the *lane* of its application or object. Only the first of
    a lane is with the scheduler, so a stuck application holds up no other.
 3. A new lane is opened only when the previous one has got a thread, so alarms leave threads for
-   calls."""
+   calls.
+4. While its method runs, it is in `running`. If that raises, it stays in `failed` until it is
+   repeated or cancelled. In both it has an `_error`, so a move delivers it as a failed one."""
 
 from __future__ import annotations
 
@@ -16,6 +18,7 @@ import heapq
 import itertools
 import math
 import os
+import struct
 import sys
 import time
 from types import BuiltinFunctionType, CoroutineType, FunctionType, MethodType, ModuleType
@@ -30,16 +33,21 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from typing import Any
 
-ALARMS_MAX = 1_000_000
+ALARMS_MAX = 1_000_000  # pending and failed
 LANES_MAX = 4 * limits.THREADS  # more than can be stuck; the scheduler's cost grows with them
 SHORTAGE_S = 1  # the pause while there is no thread or memory
 LATEST_S = 9e9  # in nanoseconds it fits 63 bits
+ERROR_CHARACTERS = 200  # that a failed alarm keeps
+PENDING = ""  # a state; that of a failed alarm is its error, and any other has None
+INTERRUPTED = "it was still running when its object moved"
 
 
 class Alarm:
     """A call of `getattr(target, method)(*arguments)` at the time `when`."""
 
-    __slots__ = ("_when", "target", "method", "arguments", "_order", "_is_over")  # a stored format
+    # A stored format. `_error` is usually unset.
+    __slots__ = ("_when", "target", "method", "arguments", "_order", "_is_over", "_error")
+    _error: str
 
     def __init__(self, when: float, target: object, method: str, arguments: Any) -> None:
         self._when, self.target, self.method, self.arguments = when, target, method, arguments
@@ -50,28 +58,46 @@ class Alarm:
         """In seconds since 1970."""
         return self._when
 
+    @property
+    def error(self) -> str | None:
+        """Why it has failed; None unless it waits to be repeated or cancelled."""
+        return state_of(self) or None
+
     def __repr__(self) -> str:
         date = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(min(max(self._when, 0), LATEST_S)))
-        state = "" if self in active else ", not pending"
+        state = ("" if self in active else f", failed: {self.error}" if self in failed
+                 else ", not pending")
         return f"<Alarm {failures.name_of(self.target, self.method)} at {date} UTC{state}>"
 
     def cancel(self) -> bool:
-        """Returns whether it was pending. If so, it never fires."""
+        """Returns whether it was pending or failed. If so, it never fires again."""
         check_process()
         with lock:
-            was_pending = take(self)
-            if was_pending:
-                note(self, is_new=False)
+            was_kept = state_of(self) is not None
+            if was_kept:
+                change(self, None)
+            self._is_over = True
             if len(heap) > 2 * len(active) or not active:
                 heap[:] = [entry for entry in heap if entry[2] in active]
                 heapq.heapify(heap)
                 set_timer()
-        return was_pending
+        return was_kept
+
+    def repeat(self) -> bool:
+        """Returns whether it had failed. If so, it is pending again, and due."""
+        check_process()
+        with lock:
+            has_failed = self in failed
+            if has_failed:
+                change(self, PENDING)
+        return has_failed
 
 
 lock = _thread.RLock()
 orders = itertools.count()
 active: set[Alarm] = set()
+running: set[Alarm] = set()
+failed: dict[Alarm, None] = {}  # in the order of their failures
 heap: list[tuple[float, int, Alarm]] = []
 lanes: dict[int, collections.deque[Alarm]] = {}  # by the scheduler's key
 opening: Attempt | None = None  # of the lane that waits for its first thread
@@ -132,39 +158,43 @@ def call_at(when: object, target: Any, *arguments: Any) -> Alarm:
     alarm = Alarm(seconds_of(when), target, method, arguments)
     folders.announce_objects(True)
     with lock:
-        if len(active) >= ALARMS_MAX:
-            raise RuntimeError(f"{ALARMS_MAX} alarms are pending, which is the limit; cancel some")
-        add(alarm)
-        note(alarm, is_new=True)
+        if len(active) + len(failed) >= ALARMS_MAX:
+            raise RuntimeError(f"{ALARMS_MAX} alarms are pending or have failed, which is the "
+                               "limit; cancel some")
+        change(alarm, PENDING)
     return alarm
 
 
-def pending(target: object = None) -> list[Alarm]:
-    """In order. It takes no lock, so it works in a frozen copy of the world."""
-    found = [alarm for alarm in list(active) if target is None or alarm.target is target]
+def in_order(some: Iterable[Alarm], target: object = None) -> list[Alarm]:
+    """It takes no lock, so it works in a frozen copy of the world."""
+    found = [alarm for alarm in list(some) if target is None or alarm.target is target]
     return sorted(found, key=lambda alarm: (alarm._when, alarm._order))
 
 
-def alarms(target: object = None) -> list[Alarm]:
+def pending(target: object = None) -> list[Alarm]:
+    return in_order(active, target)
+
+
+def unfinished() -> list[Alarm]:
+    """Those that go with their objects: pending, running and failed ones."""
+    return in_order({*active, *running, *failed})
+
+
+def alarms(target: object = None, have_failed: bool = False) -> list[Alarm]:
     check_process()
-    return pending(target)
+    return in_order(failed if have_failed else active, target)
 
 
 def schedule(loaded: Iterable[Alarm]) -> None:
-    """Activates unpickled alarms, except those that are pending, have fired or were cancelled."""
+    """Activates unpickled alarms, except those that are known, have returned or were cancelled."""
     check_process()
     for alarm in sorted(loaded, key=lambda alarm: alarm._order):
         folders.announce_objects(True)
         with lock:
-            if not alarm._is_over and alarm not in active:
+            state = getattr(alarm, "_error", None if alarm._is_over else PENDING)
+            if state is not None and state_of(alarm) is None and alarm not in running:
                 alarm._order = next(orders)
-                add(alarm)
-                note(alarm, is_new=True)
-
-
-def note(alarm: Alarm, is_new: bool) -> None:
-    if hasattr(local, "journal"):
-        local.journal.append((alarm, is_new))
+                change(alarm, state)
 
 
 @contextlib.contextmanager
@@ -178,8 +208,7 @@ def undoable() -> Iterator[None]:
     except BaseException:
         with lock:
             while len(journal) > first:
-                alarm, is_new = journal.pop()
-                (take if is_new else add)(alarm)
+                set_state(*journal.pop())
         raise
     finally:
         if is_outermost:
@@ -187,6 +216,37 @@ def undoable() -> Iterator[None]:
 
 
 # --- With the lock
+
+
+def state_of(alarm: Alarm) -> str | None:
+    return PENDING if alarm in active else alarm._error if alarm in failed else None
+
+
+def change(alarm: Alarm, state: str | None) -> None:
+    """As `set_state`, but `undoable` can take it back."""
+    before = state_of(alarm)
+    set_state(alarm, state)
+    if hasattr(local, "journal"):
+        local.journal.append((alarm, before))
+
+
+def set_state(alarm: Alarm, state: str | None) -> None:
+    had_failed = alarm in failed
+    (add if state == PENDING else take)(alarm)
+    if state:
+        alarm._error, failed[alarm] = state, None
+    elif had_failed:
+        del failed[alarm], alarm._error
+    if state or had_failed:
+        tell_status()
+
+
+def tell_status() -> None:
+    """The notice of objects/session/notices.h. It names no error, which could hold a secret."""
+    last = next(reversed(failed), None)
+    name = failures.printable(failures.name_of(last.target, last.method)) if last else ""
+    text = f"{len(failed)} {name}" if last else ""
+    _world.ask(_world.NOTICE, 0, struct.pack("<2Q", 0, 0) + text.encode())
 
 
 def add(alarm: Alarm) -> None:
@@ -260,6 +320,7 @@ class Attempt:
 
     def __init__(self, key: int, alarm: Alarm) -> None:
         self.key, self.alarm, self.is_first = key, alarm, True
+        self.is_running = False
 
     def submit(self) -> None:
         call = scheduler.Call(0, self.run, self.give_back)
@@ -291,15 +352,32 @@ class Attempt:
                 result = turns.run_method(lambda: getattr(target, method)(*self.alarm.arguments))
                 if type(result) is CoroutineType:
                     await requests.complete(result, turn)
+            self.end(None)
         except BaseException as error:
             if self.is_first:
                 self.give_back(None)
             else:
+                self.end(error)
                 failures.log(f"The alarm {failures.name_of(target, method)}", error)
+
+    def end(self, error: BaseException | None) -> None:
+        """Its method has returned, raised or crashed."""
+        text = None if error is None else sys.intern(failures.summary(error)[:ERROR_CHARACTERS])
+        with lock:
+            if self.is_running:
+                self.is_running = False
+                if text is None:
+                    del self.alarm._error
+                else:
+                    set_state(self.alarm, text)
+                running.remove(self.alarm)
 
     def advance(self) -> bool:
         """Takes the alarm, and lets the next one wait. Returns whether it was still pending."""
         with lock:
+            if self.alarm in active:
+                running.add(self.alarm)
+                self.alarm._error, self.is_running = INTERRUPTED, True
             was_pending, lane, self.is_first = take(self.alarm), lanes[self.key], False
             while lane and lane[0] not in active:
                 lane.popleft()
@@ -314,6 +392,7 @@ class Attempt:
     def give_back(self, refusal: errors.Refusal | None) -> None:
         """There was no thread, so the lane is tried again later. Or its method has crashed."""
         global not_before
+        self.end(refusal)
         with lock:
             if self.is_first:
                 self.is_first, not_before = False, time.time() + SHORTAGE_S

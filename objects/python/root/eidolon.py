@@ -195,9 +195,11 @@ def call_at(when: float | datetime, target: object, /, *arguments: object) -> Al
     return _alarms().call_at(when, target, *arguments)
 
 
-def alarms(object: Any = None) -> list[Alarm]:
-    """The pending alarms, of one object or of all, in the order in which they will fire."""
-    return _alarms().alarms(object)
+def alarms(object: Any = None, *, failed: bool = False) -> list[Alarm]:
+    """The pending alarms, of one object or of all, in the order in which they will fire.
+
+    With `failed`, those that have raised an exception, and wait for `repeat()` or `cancel()`."""
+    return _alarms().alarms(object, failed)
 
 
 def update(cls: _Class) -> _Class:

@@ -29,6 +29,13 @@ def name_of(target: object, method: str) -> str:
     return f"{(target if isinstance(target, type) else type(target)).__name__}.{method}"
 
 
+def summary(error: BaseException) -> str:
+    """Its type and message."""
+    with contextlib.suppress(Exception):  # its `__str__` may be a user's
+        return f"{type(error).__name__}: {error}".removesuffix(": ")
+    return type(error).__name__
+
+
 def write(text: str) -> None:
     sys.stderr.write(text)
     sys.stderr.flush()

@@ -1,7 +1,9 @@
 /* The interpreter's requests (requests.h), but for those about jobs and streams. */
 #include <asm-generic/errno.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "include/condition.h"
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
 #include "objects/linux/files/tree.h"
@@ -84,6 +86,14 @@ static int64_t run_next(uint64_t id)
     return 0;
 }
 
+static void put_failed_alarms(const char *text, size_t bytes)
+{
+    char line[ABI_NOTICE_TEXT_BYTES + 1] = "";
+    if (bytes > 0)
+        (void)snprintf(line, sizeof line, CONDITION_ALARMS_NOTICE "%.*s", (int)bytes, text);
+    notice_put_of_world(NOTICE_ALARMS, line);
+}
+
 static int64_t put_notice(const struct asked *asked)
 {
     struct {
@@ -97,6 +107,8 @@ static int64_t put_notice(const struct asked *asked)
     if (session != NULL)
         notice_put(session, (unsigned)notice.head.key, notice.head.until_ns, notice.text,
                    bytes - sizeof notice.head);
+    else if (notice.head.key == 0 && jobs_is_shared(process_current()))
+        put_failed_alarms(notice.text, bytes - sizeof notice.head);
     return 0;
 }
 

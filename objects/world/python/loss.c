@@ -288,6 +288,7 @@ void loss_report(const struct process *process, char *sentence, size_t bytes)
             how);
     loss_log_event(sentence, is_loss && !was_planned);
     if (is_shared) {
+        notice_put_of_world(NOTICE_ALARMS, ""); /* they come back with their objects */
         LOSS->stage = LOSS_NONE;
         LOSS->process = 0;
     }

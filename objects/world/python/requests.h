@@ -143,7 +143,7 @@ struct python_browsers {
 
 struct python_notice {
     uint64_t until_ns; /* by the monotonic clock; 0: never overdue */
-    uint64_t key;
+    uint64_t key;      /* 0, without a session: the text is about the failed alarms */
 };
 
 #endif

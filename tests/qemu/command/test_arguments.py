@@ -137,8 +137,11 @@ ARGUMENTS = {
                           "-o": "every_command retention_is_set"},
     "history": {"-o": "every_command restore_point_is_kept"},
     "object restore": {"MOMENT": "python_loss crash_loop"},
-    "object upgrade": dict.fromkeys(["--dry-run", "--yes"], "object_transfer interrupted_upgrade"),
-    "object export": dict.fromkeys(["PATH", "FILE"], "object_transfer graph_reaches"),
+    "object upgrade": {"--force": "whole_turns does_not_return",
+                       **dict.fromkeys(["--dry-run", "--yes"],
+                                       "object_transfer interrupted_upgrade")},
+    "object export": {"--force": "whole_turns does_not_return",
+                      **dict.fromkeys(["PATH", "FILE"], "object_transfer graph_reaches")},
     "object import": dict.fromkeys(["FILE", "PATH"], "object_transfer graph_reaches"),
     "rewind": dict.fromkeys(["MOMENT", "--yes"], "every_command restore_point_is_kept")
     | {"--keep": "DIR 1 --keep srv => an absolute path"},

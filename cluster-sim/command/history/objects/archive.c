@@ -15,8 +15,11 @@
 #include "cluster-sim/command/client/input_limit.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/transfer.h"
+#include "cluster-sim/command/history/objects/pause.h"
 #include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/nodes/operation.h"
+#include "cluster-sim/command/nodes/restore_point_hold.h"
+#include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/rootfs/scratch.h"
 
 #define FORMAT_NAME "eidolon objects "
@@ -33,7 +36,12 @@ struct job {
     const char *shown;                        /* FILE, as the user has named it */
     char file[PATH_MAX];                      /* absolute, or `-` */
     char path[2 * REMOTE_NAME_BYTES_MAX + 1]; /* PATH, in hexadecimal digits */
+    bool is_forced;
+    unsigned long long pause_token; /* of the pause in which the snapshot was requested */
 };
+
+static const struct command_option force_option = {
+    "--force", .help = "go on if a call or alarm does not return"};
 
 static uint8_t piece[PIECE_BYTES];
 
@@ -69,10 +77,36 @@ static enum outcome fail_file(const struct job *job, const char *why)
 static enum outcome export_in_copy(void *context)
 {
     struct job *job = context;
+    if (!job->is_forced) {
+        TRY(script_run(&job->script, &job->script.copy.cluster, "%s\nconfirm(%llu)", script_pause,
+                       job->pause_token));
+        if (strcmp(job->script.last, "held") != 0) {
+            return script_fail(&job->script, "objects were changing at its snapshot; try again");
+        }
+    }
     TRY(script_collect(&job->script, "%s", script_trial));
     TRY(script_collect(&job->script, "%s\nwrite_archive('%s')", script_archive, job->path));
     return job->script.copy.has_loss ? script_fail(&job->script, "pages of the world are lost")
                                      : OUTCOME_OK;
+}
+
+/* Calls wait only while the snapshot is taken. */
+static enum outcome export_between_turns(struct job *job)
+{
+    static struct cluster_status status;
+    struct script *script = &job->script;
+    struct pause pause = {script->cluster, script->what, job->is_forced, 0};
+    TRY(status_await_world(script->cluster, &status, script->what, 0));
+    TRY(pause_begin(&pause));
+    job->pause_token = pause.token;
+    script->point.number = restore_point_hold_present(script->cluster);
+    pause_end(&pause);
+    if (script->point.number == 0) {
+        return script_fail(script, SCRIPT_NO_POINT);
+    }
+    const enum outcome outcome = script_with_copy(script, export_in_copy, job);
+    restore_point_hold_end(script->cluster);
+    return outcome;
 }
 
 /* Returns 0 or an errno value. */
@@ -102,7 +136,7 @@ static enum outcome export_to_file(struct job *job)
     enum outcome outcome = OUTCOME_OK;
     int error = replacement_open(&file, job->file, 0600);
     if (error == 0 && !file.replaces) {
-        outcome = script_with_copy(&job->script, export_in_copy, job);
+        outcome = export_between_turns(job);
         error = outcome == OUTCOME_OK ? write_file(&job->script, file.descriptor) : ECANCELED;
     }
     if (error == 0 && file.place[0] != 0) {
@@ -123,7 +157,8 @@ static enum outcome export_to_file(struct job *job)
 static enum outcome export_command(struct cluster *cluster, const struct arguments *arguments)
 {
     struct job job = {
-        .script = {.cluster = cluster, .what = "object export", .session = "eidolon-export"}};
+        .script = {.cluster = cluster, .what = "object export", .session = "eidolon-export"},
+        .is_forced = arguments_has(arguments, &force_option)};
     TRY(take_arguments(&job, arguments_word(arguments, 1), arguments_word(arguments, 2),
                        STDOUT_FILENO));
     const enum outcome outcome = export_to_file(&job);
@@ -229,11 +264,13 @@ static enum outcome import_command(struct cluster *cluster, const struct argumen
 
 const struct command cmd_object_export = {
     .name = "object export",
-    .form = "DIR PATH FILE",
+    .form = "DIR PATH FILE [OPTIONS]",
     .summary = "write a Python object and all that it refers to into a file",
     .details = "PATH is an object, a directory with its objects and files, or / for all objects. "
                "FILE must not exist; - is standard output. It is not encrypted. The world keeps "
-               "running, and does not change. What cannot be copied is listed.",
+               "running, and does not change. The export waits until running calls and alarms "
+               "have returned, and fails if one takes over 10 s. What cannot be copied is listed.",
+    .options = {&force_option},
     .example = "object export demo /shop shop.objects",
     .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = export_command,

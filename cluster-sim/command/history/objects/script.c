@@ -24,7 +24,8 @@ enum {
 #define EMBED(name)                                \
     "\n.globl script_" name "\nscript_" name ":\n" \
     ".incbin \"cluster-sim/command/history/objects/" name ".py\"\n.byte 0\n"
-__asm__(".section .rodata" EMBED("restore") EMBED("trial") EMBED("archive") ".previous\n");
+__asm__(".section .rodata" EMBED("restore") EMBED("trial") EMBED("archive")
+            EMBED("pause") ".previous\n");
 
 static char source[COMMAND_SOURCE_BYTES_MAX];
 
@@ -173,8 +174,7 @@ enum outcome script_with_copy(struct script *script, enum outcome (*work)(void *
         script->point.number = restore_point_hold_present(cluster);
     }
     if (script->point.number == 0) {
-        return script_fail(script, "it needs a temporary restore point, and the cluster takes "
-                                   "none; see `history`");
+        return script_fail(script, SCRIPT_NO_POINT);
     }
     script->copy.extra_mib = COPY_EXTRA_MIB;
     const enum outcome outcome = try_each_disk(script, work, context);

@@ -12,6 +12,11 @@
 
 /* The others need script_restore to have run in the same session. */
 extern const char script_restore[], script_trial[], script_archive[];
+/* This one stands alone (pause.h). */
+extern const char script_pause[];
+
+#define SCRIPT_NO_POINT \
+    "it needs a temporary restore point, and the cluster takes none; see `history`"
 
 struct script {
     struct cluster *cluster;

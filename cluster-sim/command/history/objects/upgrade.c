@@ -9,7 +9,8 @@
  * | 5. restore the crash point's objects          | restores the rest                      |
  * | 6. sessions may run again                     | finds the world current                |
  *
- * The interpreter does not run after the crash point, so that has every acknowledged write. */
+ * The crash point is taken between two turns (pause.h). The interpreter does not run after it, so it
+ * has every acknowledged write. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@
 #include "cluster-sim/command/client/terminal.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/history/nodes.h"
+#include "cluster-sim/command/history/objects/pause.h"
 #include "cluster-sim/command/history/objects/python_files.h"
 #include "cluster-sim/command/history/objects/restore.h"
 #include "cluster-sim/command/history/objects/script.h"
@@ -45,11 +47,14 @@ enum {
 
 static const struct command_option dry_run_option = {
     "--dry-run", NULL, .help = "only list what cannot move, and check that there is room"};
+static const struct command_option force_option = {
+    "--force", .help = "go on if a call or alarm does not return"};
 
 struct upgrade {
     struct cluster *cluster;
     struct python_files files;
     struct script trial;
+    struct pause pause;
     /* What the trial has found. */
     unsigned old_mib, new_mib; /* memory of the interpreter, and of the next one at its peak */
     unsigned other_processes;  /* that keep the old files mapped */
@@ -194,6 +199,7 @@ static enum outcome stop_python(struct upgrade *upgrade)
 {
     const struct cluster *cluster = upgrade->cluster;
     bool has_stopped;
+    TRY(pause_try(&upgrade->pause));
     const unsigned undo = history_keep_undo(cluster, WHAT);
     if (undo == 0) {
         return outcome_fail(OUTCOME_FAILED, "not upgraded: the world is unchanged");
@@ -204,6 +210,7 @@ static enum outcome stop_python(struct upgrade *upgrade)
         TRY(sessions_end_if_there(cluster, session));
     }
     TRY(script_run(&upgrade->trial, cluster, "pass")); /* an unused one gets no crash point */
+    TRY(pause_begin(&upgrade->pause));
     progress("stopping the world's Python");
     TRY(request(cluster, "set " OBJECT_UPGRADE_BEGIN "\n", BEGIN_MS));
     if (refusal[0] != 0) {
@@ -211,6 +218,7 @@ static enum outcome stop_python(struct upgrade *upgrade)
                             command_name(), cluster->shown);
     }
     TRY(query(cluster, &has_stopped));
+    upgrade->pause.token = has_stopped ? 0 : upgrade->pause.token; /* it has ended with Python */
     return has_stopped ? OUTCOME_OK
                        : outcome_fail(OUTCOME_FAILED,
                                       WHAT " failed: the cluster took no restore point, so the old "
@@ -300,10 +308,12 @@ static enum outcome upgrade_objects(struct cluster *cluster, const struct argume
 {
     struct upgrade upgrade = {
         .cluster = cluster,
-        .trial = {.cluster = cluster, .what = WHAT, .session = OBJECT_RESTORE_SESSION}};
+        .trial = {.cluster = cluster, .what = WHAT, .session = OBJECT_RESTORE_SESSION},
+        .pause = {cluster, WHAT, arguments_has(arguments, &force_option), 0}};
     TRY(check_release(cluster));
     TRY(operation_claim(cluster, WHAT));
     const enum outcome outcome = run_steps(&upgrade, arguments);
+    pause_end(&upgrade.pause);
     tar_discard(&upgrade.files.tar);
     script_end(&upgrade.trial);
     return outcome;
@@ -316,8 +326,9 @@ const struct command cmd_object_upgrade = {
     .details = "Updates the world's Python and its OpenSSL; run `upgrade` first. Objects and the "
                "variables of sessions move. Python's programs, threads and connections end, and "
                "other programs continue. It lists what cannot move, asks, and takes a restore "
-               "point. If it is interrupted, run it again.",
-    .options = {&dry_run_option, &yes_option},
+               "point. It waits until running calls and alarms have returned, and fails if one "
+               "takes over 10 s. If it is interrupted, run it again.",
+    .options = {&dry_run_option, &force_option, &yes_option},
     .example = WHAT " demo --dry-run",
     .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = upgrade_objects,
