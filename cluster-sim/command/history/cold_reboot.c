@@ -277,7 +277,7 @@ static enum outcome shut_down(struct reboot *reboot, const struct system_look *l
     reboot->pause = (struct pause){cluster, what, at_once, 0};
     if (!at_once && look->boots != 0 && look->has_services &&
         strcmp(look->boot_state, "halted") != 0) {
-        TRY(moves_objects ? pause_try(&reboot->pause) : OUTCOME_OK); /* services call as they stop */
+        TRY(moves_objects ? pause_try(&reboot->pause) : OUTCOME_OK); /* the halt may make calls */
         TRY(keep(cluster, "-", &reboot->before_halt));
         progress("the world as it is now is kept as restore point %u", reboot->before_halt);
         halt(cluster);

@@ -162,8 +162,8 @@ def validate(cls: Any, fields: dict[Any, Any], place: str) -> Any:
             is_by_name or keywords[name] not in fields) else name: value
             for name, value in fields.items()})
     except (ValueError, TypeError, ArithmeticError) as error:
-        first = getattr(error, "errors", lambda: [{"loc": (), "msg": str(error)}])()[0]
-        raise Mismatch(".".join(map(str, (place, *first["loc"]))), first["msg"]) from None
+        first: Any = error.errors()[0] if hasattr(error, "errors") else {"loc": (), "msg": error}
+        raise Mismatch(".".join(map(str, (place, *first["loc"]))), str(first["msg"])) from None
 
 
 class Builder:

@@ -43,7 +43,7 @@ class Moves(Case):
         cluster.command("world", "reboot", "--cold", timeout_s=600)
         self.assert_whole(cluster)
         cluster.command("rewind", max(one["number"] for one in cluster.moments()
-                                      if one["kind"] == "undo"), "--yes")
+                                      if one["kind"] == "rewind"), "--yes")
         self.assert_whole(cluster)
 
     def test_an_alarm_that_does_not_return_is_named_and_force_keeps_it_as_failed(self):
