@@ -1,6 +1,7 @@
 #include "cluster-sim/command/history/objects/pause.h"
 
 #include <ctype.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +33,10 @@ static enum outcome ask(const struct pause *pause, const char *function, const c
                                    .bytes = strlen(source),
                                    .timeout_s = ANSWER_S,
                                    .session = session};
+    struct sigaction before; /* exec_ask would go on catching Ctrl-C */
+    sigaction(SIGINT, NULL, &before);
     const enum outcome outcome = exec_ask(&request, &answer, &bytes);
+    sigaction(SIGINT, &before, NULL);
     text_copy(line, LINE_BYTES, "no answer");
     for (const char *one = answer == NULL ? NULL : strtok_r(answer, "\r\n", &rest); one != NULL;
          one = strtok_r(NULL, "\r\n", &rest)) {
@@ -58,6 +62,9 @@ enum outcome pause_begin(struct pause *pause)
     const char *cause = is_busy ? "this has not returned" : "the world's Python cannot be paused";
     const char *detail = is_busy ? line + strlen("busy ") : line;
     pause->token = is_busy && pause->is_forced ? pause->token : 0;
+    if (strcmp(line, "KeyboardInterrupt") == 0) {
+        return outcome_fail(OUTCOME_FAILED, "interrupted; the objects are unchanged");
+    }
     if (pause->is_forced) {
         progress("warning: changes of objects may be half done, as %s: %s", cause, detail);
         return OUTCOME_OK;
