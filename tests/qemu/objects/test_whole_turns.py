@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 
 import compat
@@ -37,13 +38,14 @@ class Case(TestCase):
 class Moves(Case):
     LONG = True
 
-    def test_a_cold_reboot_waits_for_the_alarm_and_its_undo_point_is_not_paused(self):
+    def test_a_cold_reboot_waits_for_the_alarm_and_its_undo_point_runs_on(self):
         cluster = self.cluster(nodes=1, system="small")
         cluster.execute(TANKS)
-        cluster.command("world", "reboot", "--cold", timeout_s=600)
+        rebooted = cluster.try_command("world", "reboot", "--cold", timeout_s=600)
+        self.assertExit(rebooted, OK)
         self.assert_whole(cluster)
-        cluster.command("rewind", max(one["number"] for one in cluster.moments()
-                                      if one["kind"] == "rewind"), "--yes")
+        paused = re.findall(r"kept as restore point (\d+)", rebooted.stderr)[-1]
+        cluster.command("rewind", paused, "--yes")
         self.assert_whole(cluster)
 
     def test_an_alarm_that_does_not_return_is_named_and_force_keeps_it_as_failed(self):
@@ -86,6 +88,8 @@ class EarlierApplication(Case):
 
         examples = pathlib.Path(ROOT, "objects", "examples")
         project = shutil.copytree(examples / "booking", os.path.join(self.folder(), "booking"))
+        hotel = pathlib.Path(project, "hotel.py")
+        hotel.write_text(hotel.read_text().replace('application("hotel")', "application()"))
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=RELEASE_0_17)
         cluster.old.command("run", f"{project}/main.py")
@@ -94,6 +98,7 @@ class EarlierApplication(Case):
         cluster.command("upgrade", timeout_s=600)
         cluster.command("object", "upgrade", "--yes", timeout_s=600)
         self.assert_whole(cluster)
+        shutil.copy(examples / "booking" / "hotel.py", project)
         shutil.copy(examples / "booking-2" / "rooms.py", project)
         self.assertExit(cluster.try_command("run", f"{project}/main.py", timeout_s=600), OK,
                         "Room: 10 converted")
