@@ -126,6 +126,7 @@ void cgroup_release(struct cgroup *group)
         if (STATE(cgroup_count) == 0)
             memcg_free_owners();
         inode_put(group->dir);
+        free(group->address_rules);
         free(group);
         group = parent;
     }

@@ -27,7 +27,7 @@ struct cgroup {
     struct cgroup *parent; /* NULL: it is the root */
     struct inode *dir;     /* its `bound` points back here until the group is removed */
     uint32_t number;       /* below CGROUPS_MAX; 0: the root */
-    uint32_t references;   /* its name, children, processes and namespaces */
+    uint32_t references;   /* its name, children, processes, namespaces and IP sockets */
     uint32_t living;       /* processes in and below it; not counted for the root */
     uint32_t subtree_control;
     bool is_removed;
@@ -36,7 +36,8 @@ struct cgroup {
     struct cgroup_times times; /* members' times on leaving, minus those on joining */
     struct cgroup_pids pids;
     struct cgroup_memory memory;
-    uint64_t reserved[8];
+    struct address_rules *address_rules; /* owned; NULL: none (sockets/address_filter.h) */
+    uint64_t reserved[7];
 };
 
 /* -- The hierarchy -- */

@@ -10,8 +10,10 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/process/census.h"
 #include "objects/linux/process/shortage.h"
+#include "objects/linux/sockets/address_filter.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
+#include "objects/network/endpoint_lwip.h"
 #include "objects/network/filter.h"
 #include "objects/network/stream.h"
 
@@ -22,8 +24,7 @@ struct socket_filter {
 
 STATE_VARIABLE(uint32_t, filter_instructions);
 
-/* Makes the network call filter_ask_owner for it. */
-static bool begin_filtering(const struct socket *socket)
+bool filter_begin(const struct socket *socket)
 {
     if (socket->kind == KIND_UDP)
         dgram_set_filter(ip_of(socket)->dgram_socket, socket);
@@ -61,7 +62,7 @@ int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes)
     int64_t error = !program_take(filter->program, (uintptr_t)reported.filter, program_bytes)
                         ? -EFAULT
                     : !bpf_check(filter->program, reported.len, BPF_FOR_SOCKET) ? -EINVAL
-                    : !begin_filtering(socket)                                  ? -EOPNOTSUPP
+                    : !filter_begin(socket)                                     ? -EOPNOTSUPP
                                                                                 : 0;
     if (error != 0) {
         free(filter);
@@ -100,7 +101,7 @@ int64_t filter_give(const struct socket *socket, uint64_t to, uint32_t room, uin
 
 void filter_inherit(struct socket *accepted, const struct socket *listener)
 {
-    if (listener->filter == NULL || !begin_filtering(accepted))
+    if (listener->filter == NULL || !filter_begin(accepted))
         return;
     accepted->filter = listener->filter;
     accepted->filter->references++;
@@ -166,6 +167,12 @@ size_t filter_ask_owner(const void *owner, const struct filter_input *packet)
     const struct socket *socket = owner;
     if (socket->type == SOCK_RAW && icmp_is_blocked(socket, packet->data))
         return 0;
+    if (packet->head != NULL && socket->cgroup != 0) {
+        const bool six = packet->head[0] >> 4 == 6;
+        const struct endpoint source = endpoint_at(six, packet->head + (six ? 8 : 12), 0);
+        if (!address_filter_admits(socket, &source))
+            return 0;
+    }
     uint32_t kept = run(socket, packet);
     return kept < packet->bytes ? kept : packet->bytes;
 }

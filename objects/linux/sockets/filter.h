@@ -7,6 +7,9 @@
 
 #include "objects/linux/sockets/socket.h"
 
+/* Makes the network call filter_ask_owner for it. False: as -EOPNOTSUPP below. */
+bool filter_begin(const struct socket *socket);
+
 /* `value` has `bytes`, and should be a struct sock_fprog. -EINVAL, -EFAULT, -ENOMEM; -EPERM: it is
  * locked; -EOPNOTSUPP: a TCP socket that an earlier release has made. */
 int64_t filter_attach(struct socket *socket, const void *value, uint32_t bytes);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/world/address_filter.h"
 #include "include/world/container_network.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
@@ -18,6 +19,7 @@
 #include "objects/linux/memory/program_memory.h"
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/shortage.h"
+#include "objects/linux/sockets/address_filter.h"
 #include "objects/linux/sockets/calls.h"
 #include "objects/linux/sockets/cursor.h"
 #include "objects/linux/sockets/filter.h"
@@ -164,6 +166,8 @@ static int64_t socket_control(struct file *file, uint64_t request, uint64_t argu
     case BRIDGE_BAR:
     case BRIDGE_NARROW:
         return net_namespace_control(socket, (uint32_t)request, argument);
+    case ADDRESS_FILTER_SET:
+        return address_filter_set(argument);
     default:
         return interfaces_control(socket->netns, request, argument);
     }
@@ -231,6 +235,7 @@ void socket_end(struct socket *socket)
 {
     free(socket->peer_groups);
     filter_release(socket);
+    address_filter_leave(socket);
     netns_release(socket->netns, socket_is_ip(socket));
     socket_count -= socket_count > 0;
     shortage_released(SHORTAGE_SOCKETS, socket_count, SOCKETS_MAX);
@@ -335,6 +340,8 @@ static int64_t make_socket(int family, uint32_t type, int protocol, struct socke
     if (*socket == NULL)
         return -ENOBUFS;
     socket_set_netns(*socket, netns);
+    if (socket_is_ip(*socket))
+        address_filter_join(*socket, NULL);
     return 0;
 }
 

@@ -153,6 +153,7 @@ struct socket {
     struct socket_filter *filter;    /* with a reference; earlier releases only set has_filter */
     bool has_low_water;              /* a stream whose SO_RCVLOWAT is above 1 */
     bool has_peek_offset;            /* SO_PEEK_OFF is not negative */
+    uint16_t cgroup;                 /* its number, with a reference (address_filter.h) */
     uint32_t peek_offset;
     struct packet *urgent; /* in a Unix stream's queue: the byte for MSG_OOB; NULL: none */
 };

@@ -9,6 +9,7 @@
 #include "objects/linux/process/outage.h"
 #include "objects/linux/process/shortage.h"
 #include "objects/linux/process/task.h"
+#include "objects/linux/sockets/address_filter.h"
 #include "objects/linux/sockets/defaults.h"
 #include "objects/linux/sockets/filter.h"
 #include "objects/linux/sockets/ip.h"
@@ -112,7 +113,8 @@ static int64_t disconnect(struct socket *socket)
     ip_opened(socket, socket->file);
     (void)stream_set_option(stream, STREAM_AS_LINUX, 1);
     (void)stream_set_option(stream, STREAM_ORDINARY, is_ordinary(socket));
-    (void)stream_set_filter(stream, socket->filter != NULL ? socket : NULL);
+    if (socket->filter != NULL || address_filter_applies(socket))
+        (void)filter_begin(socket);
     apply_options(socket, stream, true);
     if (phase != STREAM_CLOSED && phase != STREAM_LISTENS)
         stream_set_failure(stream, NETWORK_RESET);
@@ -176,6 +178,8 @@ static int64_t tcp_connect(struct socket *socket, const struct address *address)
         (socket->netns != NETNS_FIRST ||
          !credentials_capable(credentials_current(), CAP_SYS_ADMIN)))
         return -EACCES;
+    if (!address_filter_admits(socket, &remote))
+        return -EPERM;
     enum network_status status;
     if (ip->connecting) {
         status = stream_connected(ip->stream);
@@ -235,6 +239,7 @@ static int64_t tcp_accept(struct socket *socket, struct socket **accepted)
         return -ENOMEM;
     socket_set_netns(*accepted, socket->netns);
     filter_inherit(*accepted, socket);
+    address_filter_join(*accepted, socket);
     ip_of(*accepted)->reports_inq = ip_of(socket)->reports_inq;
     return 0;
 }
@@ -250,6 +255,10 @@ static int64_t tcp_send(struct socket *socket, const void *data, size_t bytes,
     struct stream *stream = ip_of(socket)->stream;
     size_t taken;
     int flags = ancillary != NULL ? ancillary->flags : 0;
+    struct endpoint remote;
+    if (address_filter_applies(socket) && ip_remote(socket, &remote) &&
+        !address_filter_admits(socket, &remote))
+        return -EPERM;
     const struct process *process = process_current();
     if (process != NULL && process->outage_limit_ms != 0) {
         if (outage_forbids_sending())

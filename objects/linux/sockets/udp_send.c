@@ -5,6 +5,7 @@
 
 #include "objects/core/limits.h"
 #include "objects/linux/process/outage.h"
+#include "objects/linux/sockets/address_filter.h"
 #include "objects/linux/sockets/interfaces.h"
 #include "objects/linux/sockets/udp.h"
 #include "objects/network/network.h"
@@ -166,6 +167,8 @@ static void report_port_unreachable(const struct socket *socket, struct endpoint
 static int64_t send_one(const struct socket *socket, const void *data, size_t bytes,
                         const struct dispatch *how)
 {
+    if (!address_filter_admits(socket, &how->to))
+        return -EPERM;
     int64_t error = error_of(dgram_send(ip_of(socket)->dgram_socket, data, bytes, how));
     network_deliver();
     if (error == 0 &&
