@@ -37,9 +37,11 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 # `systemctl`, an ordinary program that each world gives to its system. That may have no C library, so
 # it brings a small one along.
 systemctl_sources := $(sort $(wildcard $(addprefix objects/programs/systemctl/,*.c */*.c)))
-$(build)/linux/systemctl: $(systemctl_sources) \
+systemctl_sources += $(addprefix objects/programs/container/,base.c files.c isolation.c)
+$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/container/*.h) \
 		$(wildcard $(addprefix objects/programs/systemctl/,*.h */*.h)) \
-		include/world/container_store.h objects/world/services/places.h objects/world/services/text_form.h
+		include/world/address_filter.h include/world/container_store.h \
+		objects/world/services/places.h objects/world/services/text_form.h
 	$(call say,CC,'objects/programs/systemctl')
 	@mkdir -p $(@D)
 	$(quiet)musl-gcc -std=c17 $(own_warnings) -I. -D_GNU_SOURCE -Os -static -s -Wl,--gc-sections \

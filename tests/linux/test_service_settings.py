@@ -2,7 +2,7 @@
 
 from container_images import link, member
 from test_service_users import ID, NOBODY, Starting
-from test_services import LOG_BYTES, UNITS, unit
+from test_services import LOG_BYTES, UNITS, packaged, unit
 
 ONCE = "Type=oneshot"
 SLEEPS = "ExecStart=sleep 100000"
@@ -112,8 +112,8 @@ class Settings(Starting):
     def test_a_restriction_of_identity_is_applied_or_stops_the_start(self):
         lines = "RootDirectory=/srv", "PAMName=login", "SecureBits=noroot", "PrivateUsers=yes"
         self.begin(*(file for at, line in enumerate(lines) for file in unit(f"u{at}", *ID, line)),
-                   *unit("redis", *ID, "User=nobody", "PrivateUsers=true",
-                         "CapabilityBoundingSet="),
+                   packaged("redis", *ID, "User=nobody", "PrivateUsers=true",
+                            "CapabilityBoundingSet="),
                    *unit("bound", ONCE, "ExecStart=grep CapEff /proc/self/status",
                          "CapabilityBoundingSet=CAP_KILL CAP_CHOWN",
                          "CapabilityBoundingSet=~CAP_CHOWN"),

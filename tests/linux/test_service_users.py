@@ -72,7 +72,6 @@ class DynamicUsers(Starting):
                    *unit("up", *ID, "DynamicUser=yes", "StateDirectory=../../etc"),
                    *unit("led", *ID, "DynamicUser=yes", "StateDirectory=d/out"))
         self.assertEqual(self.said("d"), "NoNewPrivs:\t1")
-        self.assertIn("PrivateTmp=", self.sh("journalctl -u d"))
         self.assertEqual(self.sh("stat -c %a /var/lib/d"), "700")
         self.assert_refused("up", "names no directory below")
         self.assert_refused("led", "symbolic link")

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "cluster-sim/command/client/shell.h"
 #include "include/check.h"
 
 int open_capture(off_t bytes_max)
@@ -26,4 +27,21 @@ char *close_capture(int file)
     CHECK(got == (ssize_t)bytes);
     close(file);
     return text;
+}
+
+int capture_run(const struct cluster *cluster, const char *what, const char *const *words,
+                int count, char **output)
+{
+    enum { OUTPUT_BYTES_MAX = 1 << 20 }; /* a line for each process that a world can have */
+    const struct shell_program program = {.cluster = cluster,
+                                          .what = what,
+                                          .words = (char **)words,
+                                          .count = count,
+                                          .output = open_capture(OUTPUT_BYTES_MAX),
+                                          .errors = open_capture(OUTPUT_BYTES_MAX),
+                                          .no_input = true};
+    const int status = shell_run(&program);
+    close(program.errors);
+    *output = close_capture(program.output);
+    return status;
 }

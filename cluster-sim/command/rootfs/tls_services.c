@@ -15,30 +15,13 @@
 #define WHAT "looking for services that use TLS"
 #define UNIT_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS ":-_.\\@"
 
-enum { OUTPUT_BYTES_MAX = 1 << 20 }; /* a name for each process that a world can have */
-
 static GPtrArray *stopped;
-
-/* Returns the exit status. `output` is returned. */
-static int run(const struct cluster *cluster, const char *const *words, int count, char **output)
-{
-    const struct shell_program program = {.cluster = cluster,
-                                          .what = WHAT,
-                                          .words = (char **)words,
-                                          .count = count,
-                                          .output = open_capture(OUTPUT_BYTES_MAX),
-                                          .errors = open_capture(OUTPUT_BYTES_MAX),
-                                          .no_input = true};
-    const int status = shell_run(&program);
-    close(program.errors);
-    *output = close_capture(program.output);
-    return status;
-}
 
 static bool systemctl(const struct cluster *cluster, const char *verb, const char *name)
 {
     g_autofree char *output = NULL;
-    return run(cluster, (const char *[]){"systemctl", verb, "--", name}, 4, &output) == 0;
+    return capture_run(cluster, WHAT, (const char *[]){"systemctl", verb, "--", name}, 4,
+                       &output) == 0;
 }
 
 /* Returns their names. NULL: the world cannot tell, as with the code of an earlier release. */
@@ -56,7 +39,8 @@ static char **find(const struct cluster *cluster)
         strcmp(look.boot_state, "stopping") == 0) {
         return g_strsplit("", "\n", 0);
     }
-    if (run(cluster, (const char *[]){SERVICES_PROGRAM, SERVICES_LIST_TLS}, 2, &output) != 0) {
+    if (capture_run(cluster, WHAT, (const char *[]){SERVICES_PROGRAM, SERVICES_LIST_TLS}, 2,
+                    &output) != 0) {
         return NULL;
     }
     return g_strsplit(g_strchomp(g_strcanon(output, UNIT_CHARACTERS "\n", '_')), "\n", 0);

@@ -12,6 +12,7 @@
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/upgrade/compat/old_worlds.h"
 #include "cluster-sim/command/upgrade/upgrade_page.h"
+#include "cluster-sim/command/upgrade/upgrade_services.h"
 
 enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
 
@@ -47,6 +48,9 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
     TRY(system_ask(cluster, "upgrade", &look));
     system_look_warn(cluster, &look);
     TRY(old_worlds_warn_of_secrets(cluster, &look));
+    if (result != UPGRADE_REFUSED) {
+        upgrade_services_warn(cluster, &look);
+    }
     const bool serves_page = look.python >= PYTHON_THERE && look.screen != SCREEN_UNTOLD;
     /* Free memory includes the share that is reserved for programs, which files cannot use. */
     const unsigned needed_mib =

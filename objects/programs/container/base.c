@@ -15,6 +15,15 @@
 
 #define CPUID_HYPERVISOR 0x40000000
 
+void (*before_failure)(void);
+
+static _Noreturn void fail(void)
+{
+    if (before_failure != NULL)
+        before_failure();
+    _exit(CONTAINER_FAILED);
+}
+
 static void print_line(const char *before, const char *format, va_list values, const char *reason)
 {
     char text[2 * CHECK_OUTPUT_BYTES];
@@ -36,7 +45,7 @@ void die(const char *format, ...)
     va_start(values, format);
     print_line("", format, values, "");
     va_end(values);
-    _exit(CONTAINER_FAILED);
+    fail();
 }
 
 int must(long result, const char *format, ...)
@@ -47,7 +56,7 @@ int must(long result, const char *format, ...)
     va_start(values, format);
     print_line("cannot ", format, values, strerror(errno));
     va_end(values);
-    _exit(CONTAINER_FAILED);
+    fail();
 }
 
 int64_t monotonic_ms(void)

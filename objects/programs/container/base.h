@@ -14,6 +14,8 @@ __attribute__((format(printf, 1, 2))) void say(const char *format, ...);
 __attribute__((format(printf, 1, 2))) _Noreturn void die(const char *format, ...);
 /* Returns `result`. If that is negative, dies with "cannot ...: " and the text of errno. */
 __attribute__((format(printf, 2, 3))) int must(long result, const char *format, ...);
+/* If set, both call it before they exit. It may exit in another way. */
+extern void (*before_failure)(void);
 
 int64_t monotonic_ms(void);
 /* Extends a duration from the Compose file if the node is emulated. */

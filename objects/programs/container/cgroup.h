@@ -6,8 +6,6 @@
 
 #include "objects/programs/container/spec.h"
 
-/* A world of an earlier release may lack the hierarchy. */
-void cgroup_mount(void);
 /* Moves the caller into the service's group, with its limits. */
 void cgroup_enter_new(const struct spec *spec);
 /* Moves the caller into the group of `process`. */

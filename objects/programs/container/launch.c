@@ -15,6 +15,7 @@
 #include "include/world/container_store.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/isolation.h"
 #include "objects/programs/systemctl/accounts.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -82,12 +83,7 @@ static void set_groups(const struct spec *spec, const struct account *user, cons
 
 static void set_user(uid_t user, uint64_t capabilities)
 {
-    for (unsigned long bit = 0; bit < 64 && prctl(PR_CAPBSET_READ, bit) >= 0; bit++) {
-        if (prctl(PR_CAPBSET_READ, bit) == 0)
-            capabilities &= ~(1ull << bit);
-        else if ((capabilities >> bit & 1) == 0)
-            must(prctl(PR_CAPBSET_DROP, bit), "drop capability %lu", bit);
-    }
+    capabilities = capabilities_bound(capabilities);
     must(setuid(user), "become user %u", user);
     const uint32_t low = user == 0 ? (uint32_t)capabilities : 0;
     const uint32_t high = user == 0 ? (uint32_t)(capabilities >> 32) : 0;

@@ -9,75 +9,12 @@
 
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/isolation.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/network/network.h"
 
-#define HARMLESS (MS_NOSUID | MS_NODEV | MS_NOEXEC)
-
-static const char *path_of(int descriptor)
+static void mount_ipc(const struct spec *spec, int root)
 {
-    return text_of("/proc/self/fd/%d", descriptor);
-}
-
-static void mount_at(int root, const char *resolved, const char *source, const char *type,
-                     unsigned long flags, const char *options)
-{
-    const int point = tree_open(root, resolved);
-    must(mount(source, path_of(point), type, flags, options), "mount %s", resolved);
-    close(point);
-}
-
-static void mount_new(int root, const char *target, const char *type, unsigned long flags,
-                      const char *options)
-{
-    mount_at(root, tree_resolve(root, target, S_IFDIR), type, type, flags, options);
-}
-
-/* Devices that a container makes for itself do not open. */
-static void restrict_mount(int root, const char *target, bool read_only)
-{
-    mount_at(root, tree_resolve(root, target, S_IFDIR), NULL, NULL,
-             MS_REMOUNT | MS_BIND | MS_NODEV | (read_only ? MS_RDONLY : 0), NULL);
-}
-
-static void bind(int root, const char *source, const char *target)
-{
-    struct stat facts;
-    must(stat(source, &facts), "find the source of %s", target);
-    mount_at(root, tree_resolve(root, target, S_ISDIR(facts.st_mode) ? S_IFDIR : S_IFREG), source,
-             NULL, MS_BIND, NULL);
-}
-
-/* Its own inode, so that chmod stays in the container; a mount, so that the rest can be nodev. */
-static void add_device(int root, int directory, const char *path)
-{
-    struct stat facts;
-    must(stat(path, &facts), "find %s", path);
-    must(mknodat(directory, path_name(path), S_IFCHR, facts.st_rdev), "create %s", path);
-    must(fchmodat(directory, path_name(path), 0666, 0), "set the mode of %s", path);
-    bind(root, text_of("%s/%s", path_of(directory), path_name(path)), path);
-}
-
-static void mount_devices(const struct spec *spec, int root)
-{
-    static const char *const devices[] = {"/dev/null",   "/dev/zero",    "/dev/full",
-                                          "/dev/random", "/dev/urandom", "/dev/tty"};
-    static const char *const links[][2] = {{"ptmx", "pts/ptmx"},
-                                           {"fd", "/proc/self/fd"},
-                                           {"stdin", "/proc/self/fd/0"},
-                                           {"stdout", "/proc/self/fd/1"},
-                                           {"stderr", "/proc/self/fd/2"}};
-    mount_new(root, "/dev", "tmpfs", MS_NOSUID, "mode=755,size=64m");
-
-    const int directory = tree_open(root, tree_resolve(root, "/dev", S_IFDIR));
-    for (size_t i = 0; i < sizeof devices / sizeof *devices; i++)
-        add_device(root, directory, devices[i]);
-    restrict_mount(root, "/dev", false);
-    for (size_t i = 0; i < sizeof links / sizeof *links; i++)
-        must(symlinkat(links[i][1], directory, links[i][0]), "create /dev/%s", links[i][0]);
-    close(directory);
-    mount_new(root, "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
-              "newinstance,ptmxmode=0666,mode=0620,gid=5");
     mount_new(root, "/dev/mqueue", "mqueue", HARMLESS, NULL);
     mount_new(root, "/dev/shm", "tmpfs", HARMLESS,
               text_of("mode=1777,size=%lld", (long long)spec_number(spec, "shm_bytes", SHM_BYTES)));
@@ -87,53 +24,24 @@ static void mount_kernel(int root)
 {
     mount_new(root, "/proc", "proc", HARMLESS, NULL);
     const int settings = tree_open(root, tree_resolve(root, "/proc/sys", S_IFDIR));
-    bind(root, path_of(settings), "/proc/sys");
+    mount_bind(root, path_of_descriptor(settings), "/proc/sys", 0);
     close(settings);
-    restrict_mount(root, "/proc/sys", true);
+    mount_restrict(root, "/proc/sys", true);
     mount_new(root, "/sys", "sysfs", HARMLESS, NULL);
     mount_new(root, "/sys/fs/cgroup", "cgroup2", HARMLESS, NULL);
-    restrict_mount(root, "/sys", true);
-    restrict_mount(root, "/sys/fs/cgroup", true);
-}
-
-/* The options of mount(8) that are flags of mount(2). */
-static bool take_flag(const char *option, unsigned long *flags)
-{
-    static const unsigned long bits[] = {MS_RDONLY,   MS_NOSUID,      MS_NODEV,
-                                         MS_NOEXEC,   MS_NOATIME,     MS_NODIRATIME,
-                                         MS_RELATIME, MS_STRICTATIME, MS_SYNCHRONOUS};
-    const int set = text_index_in(
-        option, "ro nosuid nodev noexec noatime nodiratime relatime strictatime sync");
-    const int cleared =
-        text_index_in(option, "rw suid dev exec atime diratime norelatime nostrictatime async");
-    *flags = (*flags | (set < 0 ? 0 : bits[set])) & ~(cleared < 0 ? 0 : bits[cleared]);
-    return set >= 0 || cleared >= 0 || *option == 0 || strcmp(option, "defaults") == 0;
-}
-
-static void mount_tmpfs(int root, const char *target, const char *options, bool read_only)
-{
-    unsigned long flags = HARMLESS | (read_only ? MS_RDONLY : 0);
-    struct list others = {0};
-    struct stat covered;
-    if (tree_stat(root, target, &covered) && strstr(options, "mode=") == NULL) /* as runc does */
-        list_add(&others, text_of("mode=%o", covered.st_mode & 07777));
-    for (char *rest = text_of("%s", options); rest != NULL;) {
-        const char *option = strsep(&rest, ",");
-        if (!take_flag(option, &flags))
-            list_add(&others, option);
-    }
-    mount_new(root, target, "tmpfs", flags, list_join(&others, ","));
+    mount_restrict(root, "/sys", true);
+    mount_restrict(root, "/sys/fs/cgroup", true);
 }
 
 static void mount_volume(int root, const char *source, const char *subpath, const char *target)
 {
     if (*subpath == 0) {
-        bind(root, source, target);
+        mount_bind(root, source, target, 0);
         return;
     }
     const int volume = directory_open(source);
     const int part = tree_open(volume, tree_resolve(volume, subpath, S_IFDIR));
-    bind(root, path_of(part), target);
+    mount_bind(root, path_of_descriptor(part), target, 0);
     close(part);
     close(volume);
 }
@@ -159,13 +67,13 @@ static void mount_own(const struct spec *spec, int root)
     for (size_t i = 0; i < sizeof generated / sizeof *generated; i++) {
         if (list_has(&targets, generated[i]))
             continue;
-        bind(root, spec_path(spec, path_name(generated[i])), generated[i]);
-        restrict_mount(root, generated[i], spec_has(spec, "read_only"));
+        mount_bind(root, spec_path(spec, path_name(generated[i])), generated[i], 0);
+        mount_restrict(root, generated[i], spec_has(spec, "read_only"));
     }
     (void)tree_resolve(root, spec_text(spec, "directory", "/"), S_IFDIR);
     for (size_t i = 0; i < targets.count; i++) {
         if (*spec_field(spec, "mount.source", i) != 0)
-            restrict_mount(root, targets.items[i], is_read_only(spec, i));
+            mount_restrict(root, targets.items[i], is_read_only(spec, i));
     }
 }
 
@@ -190,10 +98,11 @@ void mounts_enter(const struct spec *spec)
     const int root = directory_open(path);
     if (spec_has(spec, "version"))
         add_docker_files(root);
-    mount_devices(spec, root);
+    mount_devices(root);
+    mount_ipc(spec, root);
     mount_kernel(root);
     mount_own(spec, root);
-    restrict_mount(root, "/", spec_has(spec, "read_only"));
+    mount_restrict(root, "/", spec_has(spec, "read_only"));
     must(fchdir(root), "enter %s", path);
     must(syscall(SYS_pivot_root, ".", "."), "make %s the root", path);
     must(umount2(".", MNT_DETACH), "unmount the world's root");
@@ -214,10 +123,10 @@ void mounts_enter_files(const struct spec *spec)
     mount_own(spec, root);
     for (size_t i = 0; (target = spec_at(spec, "mount.target", i)) != NULL; i++) {
         if (*spec_field(spec, "mount.source", i) == 0)
-            restrict_mount(root, target, true);
+            mount_restrict(root, target, true);
     }
-    restrict_mount(root, "/dev", true);
-    restrict_mount(root, "/", spec_has(spec, "read_only"));
+    mount_restrict(root, "/dev", true);
+    mount_restrict(root, "/", spec_has(spec, "read_only"));
     must(fchdir(root), "enter %s", path);
     must(chroot("."), "make %s the root", path);
     close(root);

@@ -15,6 +15,7 @@
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/cgroup.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/isolation.h"
 #include "objects/programs/container/launch.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/mounts.h"

@@ -150,6 +150,17 @@ const char *directories_make(const struct unit *unit, const struct user *user)
     return fault;
 }
 
+struct list directories_paths(const struct unit *unit)
+{
+    struct list paths = {0};
+    for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
+        const struct list names = names_of(unit, kind);
+        for (size_t i = 0; i < names.count; i++)
+            list_add(&paths, text_of("%s/%s", kind->below, names.items[i]));
+    }
+    return paths;
+}
+
 void directories_add_variables(const struct unit *unit, struct list *environment)
 {
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
@@ -182,6 +193,11 @@ static void remove_tree(int parent, const char *name, unsigned depth)
     }
     closedir(list);
     (void)unlinkat(parent, name, AT_REMOVEDIR);
+}
+
+void directories_remove_tree(const char *path)
+{
+    remove_tree(AT_FDCWD, path, 0);
 }
 
 void directories_remove(const struct unit *unit, bool may_restart)

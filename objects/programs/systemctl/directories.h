@@ -13,6 +13,12 @@ const char *directories_make(const struct unit *unit, const struct user *user);
  * them. `may_restart`: this stop may be a part of a restart. */
 void directories_remove(const struct unit *unit, bool may_restart);
 
+/* As `rm -rf`, but it enters no mount point, and ignores errors. */
+void directories_remove_tree(const char *path);
+
+/* The paths of all kinds. */
+struct list directories_paths(const struct unit *unit);
+
 /* Add RUNTIME_DIRECTORY= and the related variables. */
 void directories_add_variables(const struct unit *unit, struct list *environment);
 

@@ -16,7 +16,9 @@
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
+#include "objects/programs/systemctl/refused.h"
 #include "objects/programs/systemctl/report.h"
+#include "objects/programs/systemctl/systemd/check.h"
 #include "objects/programs/systemctl/systemd/generator.h"
 #include "objects/programs/systemctl/systemd/systemd.h"
 #include "objects/programs/systemctl/systemd/watch.h"
@@ -199,6 +201,10 @@ static int print_tail(const char *name, const char *lines, bool follows)
 void init_dispatch(int count, char **words)
 {
     const char *called = count > 0 ? path_name(words[0]) : "", *first = count > 1 ? words[1] : "";
+    if (strcmp(called, "init") == 0 && count == 3 && strcmp(first, CHECK_FILTER) == 0)
+        exit(systemd_check_filter(words[2]));
+    if (strcmp(called, "init") == 0 && count == 3 && strcmp(first, CHECK_START) == 0)
+        exit(systemd_check_start(words[2]));
     if (text_is_one_of(called, "init telinit"))
         exit(run_init(first));
     if (strcmp(called, "runlevel") == 0)
@@ -215,6 +221,8 @@ void init_dispatch(int count, char **words)
         exit(shut_down(first, words + 2));
     if (strcmp(first, SERVICES_LIST_TLS) == 0)
         exit(tls_services_print());
+    if (strcmp(first, SERVICES_LIST_REFUSED) == 0)
+        exit(refused_print());
     if (strcmp(first, "log") == 0 && count > 2)
         words[count - 1] = unit_of_service(words[count - 1]);
     if (strcmp(first, "log") == 0 && count > 2 && systemd_runs())

@@ -281,6 +281,7 @@ static int reload_service(const struct unit *unit)
                                     .key = "ExecReload",
                                     .line = lines.items[i],
                                     .main = record.main,
+                                    .supervisor = record.supervisor,
                                     .output = STDERR_FILENO,
                                     .report = report};
         pid_t process = launch_command(&wish);

@@ -11,11 +11,15 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "objects/programs/container/base.h"
 #include "objects/programs/systemctl/directories.h"
 #include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/resources.h"
+#include "objects/programs/systemctl/sandbox/calls.h"
+#include "objects/programs/systemctl/sandbox/requests.h"
+#include "objects/programs/systemctl/sandbox/sandbox.h"
 #include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/user.h"
 #include "objects/programs/systemctl/variables.h"
@@ -26,12 +30,17 @@
 
 static int failure_pipe; /* in the new process: launch.failure */
 
-static _Noreturn void give_up(const char *what, const char *which)
+static _Noreturn void fail(void)
 {
-    (void)complain("cannot %s %s: %s", what, which, strerror(errno));
     if (failure_pipe != 0)
         (void)!write(failure_pipe, "", 1);
     _exit(LAUNCH_FAILED);
+}
+
+static _Noreturn void give_up(const char *what, const char *which)
+{
+    (void)complain("cannot %s %s: %s", what, which, strerror(errno));
+    fail();
 }
 
 bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence))
@@ -42,15 +51,11 @@ bool launch_prepare(const struct unit *unit, int output, void (*report)(const ch
         report(warnings.items[i]);
     const char *fault = user_of(unit, &user);
     fault = fault != NULL ? fault : directories_make(unit, &user);
+    fault = fault != NULL ? fault : sandbox_begin(unit);
     if (fault != NULL) {
         report(fault);
         return false;
     }
-    if (user.is_dynamic)
-        report(
-            text_of("runs as user %u; of what DynamicUser= implies, ProtectSystem=, ProtectHome=, "
-                    "PrivateTmp=, RemoveIPC= and RestrictSUIDSGID= are not applied here",
-                    user.id));
     (void)!fchown(output, user.id, user.group);
     return true;
 }
@@ -80,6 +85,8 @@ static struct list first_variables(const struct launch *launch, const struct use
         list_add(&environment, launch->variables.items[i]);
     if (launch->main != 0)
         list_add(&environment, text_of("MAINPID=%d", launch->main));
+    if (launch->supervisor != 0)
+        list_add(&environment, text_of(REQUESTS_VARIABLE "=%d", launch->supervisor));
     if (notify_access(unit) != NULL)
         list_add(&environment, text_of("NOTIFY_SOCKET=%s", record_path(unit->name, "notify")));
     directories_add_variables(unit, &environment);
@@ -171,18 +178,21 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
     const struct unit *unit = launch->unit;
     const char *line = launch->line;
     set_descriptors(launch);
+    before_failure = fail;
     struct list words = {0};
     words_add(&words, line + strspn(line, PREFIXES));
     if (!has_prefix(line, ':'))
         words = words_expand(&words, environment);
+    bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
+                                               strcmp(launch->key, "ExecStart") != 0);
+    umask(022); /* for the sandbox's mount points */
+    sandbox_join(unit, launch->supervisor);
+    if (!is_exempt)
+        sandbox_enter(unit);
     resources_set_limits(unit);
     if (!resources_set_scheduling(unit))
         give_up("apply", "CPUSchedulingPolicy=");
     umask((mode_t)strtoul(unit_value(unit, "UMask", "022"), NULL, 8));
-    bool is_exempt = has_prefix(line, '+') || (unit_says_yes(unit, "PermissionsStartOnly") &&
-                                               strcmp(launch->key, "ExecStart") != 0);
-    if (!is_exempt && !user_bound_capabilities(unit))
-        give_up("apply", "CapabilityBoundingSet=");
     if (!is_exempt && !launch_stays_root(line) && !user_become(unit, user))
         give_up("become the user", text_of("%u", user->id));
     const char *directory = unit_value(unit, "WorkingDirectory", "/");
@@ -198,6 +208,8 @@ static _Noreturn void run(const struct launch *launch, const struct user *user,
     if (words.count <= skipped)
         give_up("run", line);
     environ = environment->items;
+    if (!is_exempt)
+        calls_restrict(unit);
     execvp(words.items[0], words.items + skipped);
     give_up("run", words.items[0]);
 }

@@ -1,5 +1,5 @@
-/* Spawns one command of a service with its user, environment, working directory and limits
- * (systemd.exec(5)). Sandboxing, such as ProtectSystem=, is not applied. */
+/* Spawns one command of a service with its user, environment, working directory, limits and
+ * sandbox (systemd.exec(5)). */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LAUNCH_H
 
@@ -17,6 +17,7 @@ struct launch {
     const char *key;                      /* such as ExecStart */
     const char *line;                     /* one of its commands */
     pid_t main;                           /* for $MAINPID; 0: there is none */
+    pid_t supervisor;                     /* 0: it is the caller */
     int output;                           /* descriptor */
     void (*report)(const char *sentence); /* receives warnings and errors */
     struct list variables;                /* added by the supervisor */
@@ -30,8 +31,9 @@ bool launch_may_fail(const char *line);
 /* Whether it has the prefix `+` or `!`: it runs as root. */
 bool launch_stays_root(const char *line);
 
-/* Before a service's first command: reports ignored settings, creates its directories, and chowns
- * `output` to its user, so that /dev/stdout can be opened. False: an error was reported. */
+/* Before a service's first command: reports ignored settings, creates its directories, calls
+ * sandbox_begin, and chowns `output` to its user, so that /dev/stdout can be opened. False: an
+ * error was reported. */
 bool launch_prepare(const struct unit *unit, int output, void (*report)(const char *sentence));
 
 /* Closes descriptors from `first` up, resets signals and scheduling, and calls setsid(2). */

@@ -11,7 +11,10 @@
 #define UNIT_SETTINGS_MAX 16384u /* of a unit with its drop-ins: each look-up reads them all */
 #define VARIABLES_MAX 16384u     /* of a command: each is compared with all before it */
 #define WARNINGS_MAX 8u          /* about one unit or its variables: more would fill the log */
-#define UNSUPPORTED_MAX 128u     /* settings that one warning names: a sandboxed unit has 40 */
+#define UNSUPPORTED_MAX 128u     /* settings that one warning names */
+
+#define PATH_RULES_MAX 256      /* of a sandbox: each takes a mount, and a namespace has 1,024 */
+#define REQUEST_BYTES_MAX 16384 /* the arguments of `systemctl` within a sandbox */
 
 #define NOTICE_BYTES_MAX 4096u /* per sd_notify(3) message, as in systemd */
 #define NOTICES_AT_ONCE 64     /* then the supervisor handles its other events */

@@ -15,6 +15,7 @@
 #include "objects/programs/systemctl/login_session.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/report.h"
+#include "objects/programs/systemctl/sandbox/requests.h"
 #include "objects/programs/systemctl/supervisor.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
@@ -342,11 +343,13 @@ static int obey_for_each(const struct verb *verb)
     return any_succeeded ? 0 : result;
 }
 
-static int obey(const struct verb *verb, const char *typed)
+static int obey(const struct verb *verb, const char *typed, char *const *words)
 {
     const bool changes = (verb->traits & CHANGES) != 0;
     if (changes && geteuid() != 0)
         return complain("only root may %s", typed);
+    if (changes)
+        requests_forward(words);
     if (asked.waits && verb->alone != report_whole)
         return complain("--wait works only with is-system-running here");
     if (asked.follows && verb->each != print_log)
@@ -389,7 +392,7 @@ int main(int count, char **words)
         list_add(&asked.units, words[optind++]);
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
         if (text_is_one_of(typed, verbs[i].names))
-            return obey(&verbs[i], typed);
+            return obey(&verbs[i], typed, words);
     }
     return complain("`%s` is not known here; what is: systemctl --help", typed);
 }

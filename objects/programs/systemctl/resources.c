@@ -88,10 +88,18 @@ static void set_limit(uint8_t resource, const char *text, value_reader *reader)
 
 void resources_set_limits(const struct unit *unit)
 {
-    set_limit(RLIMIT_NOFILE, unit_value(unit, "LimitNOFILE", ""), read_count);
-    set_limit(RLIMIT_MEMLOCK, unit_value(unit, "LimitMEMLOCK", ""), read_bytes);
-    set_limit(RLIMIT_RTPRIO, unit_value(unit, "LimitRTPRIO", ""), read_count);
-    set_limit(RLIMIT_RTTIME, unit_value(unit, "LimitRTTIME", ""), read_us);
+    static const struct {
+        const char *key;
+        uint8_t resource;
+        value_reader *reader;
+    } limits[] = {
+        {"LimitNOFILE", RLIMIT_NOFILE, read_count}, {"LimitNPROC", RLIMIT_NPROC, read_count},
+        {"LimitRTPRIO", RLIMIT_RTPRIO, read_count}, {"LimitMEMLOCK", RLIMIT_MEMLOCK, read_bytes},
+        {"LimitCORE", RLIMIT_CORE, read_bytes},     {"LimitFSIZE", RLIMIT_FSIZE, read_bytes},
+        {"LimitAS", RLIMIT_AS, read_bytes},         {"LimitDATA", RLIMIT_DATA, read_bytes},
+        {"LimitSTACK", RLIMIT_STACK, read_bytes},   {"LimitRTTIME", RLIMIT_RTTIME, read_us}};
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+        set_limit(limits[i].resource, unit_value(unit, limits[i].key, ""), limits[i].reader);
 }
 
 static int policy_of(const char *name)

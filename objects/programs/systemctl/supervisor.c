@@ -22,6 +22,9 @@
 #include "objects/programs/systemctl/notify.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/restart_default.h"
+#include "objects/programs/systemctl/sandbox/requests.h"
+#include "objects/programs/systemctl/sandbox/sandbox.h"
+#include "objects/programs/systemctl/unit_support.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
@@ -29,7 +32,7 @@ static struct {
     const char *name;
     struct unit unit;
     struct record record;
-    int signals, output[2], notices, executed;
+    int signals, output[2], notices, executed, requests;
     pid_t command;        /* that is waited for, beside the main process; 0: none */
     int command_status;   /* a wait status */
     bool main_ended;      /* since this start began */
@@ -140,7 +143,8 @@ static bool await(uint64_t deadline_ms)
     struct pollfd waits[] = {{.fd = supervisor.output[0], .events = POLLIN},
                              {.fd = supervisor.notices, .events = POLLIN},
                              {.fd = supervisor.signals, .events = POLLIN},
-                             {.fd = supervisor.executed, .events = POLLIN}};
+                             {.fd = supervisor.executed, .events = POLLIN},
+                             {.fd = supervisor.requests, .events = POLLIN}};
     uint64_t now = now_ms();
     if (now >= deadline_ms)
         return false;
@@ -152,6 +156,8 @@ static bool await(uint64_t deadline_ms)
         take_notices();
     if (waits[2].revents != 0)
         take_signals();
+    if (waits[4].revents != 0)
+        requests_take(supervisor.requests);
     return true;
 }
 
@@ -348,6 +354,10 @@ static enum end start(void)
     if (notify_access(&supervisor.unit) != NULL && supervisor.notices < 0 &&
         (supervisor.notices = notify_open(supervisor.name)) < 0)
         note("cannot be heard when it is ready");
+    if (unit_has_sandbox(&supervisor.unit) && (supervisor.requests = requests_open()) < 0) {
+        note("cannot create its socket in " SERVICES_STATE);
+        return END_CODE;
+    }
     enum end end = run_commands("ExecCondition");
     end = end == END_WELL ? run_commands("ExecStartPre") : end;
     end = end == END_WELL ? start_main() : end;
@@ -448,6 +458,9 @@ static void stop(bool has_started)
     if (path != NULL)
         (void)unlink(path);
     directories_remove(&supervisor.unit, true);
+    sandbox_end(&supervisor.unit);
+    requests_close(supervisor.requests);
+    supervisor.requests = -1;
     supervisor.record.failed = !supervisor.asked_to_stop && end != END_WELL &&
                                end != END_ASKED_SIGNAL && end != END_SKIPPED;
 }
@@ -563,7 +576,7 @@ int supervisor_main(bool takes_over)
     if (supervisor.name == NULL)
         return 1;
     handover_clear(supervisor.name);
-    supervisor.notices = supervisor.executed = -1;
+    supervisor.notices = supervisor.executed = supervisor.requests = -1;
     supervisor.signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
     record_write(supervisor.name, &supervisor.record, PHASE_STARTS);
     if (takes_over)

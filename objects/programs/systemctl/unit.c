@@ -71,9 +71,14 @@ bool unit_is_script(const struct unit *unit)
     return text_begins(unit->path, SCRIPTS);
 }
 
+bool unit_path_is_packaged(const char *path)
+{
+    return text_begins(path, "/lib/") || text_begins(path, "/usr/lib/");
+}
+
 bool unit_is_packaged(const struct unit *unit)
 {
-    return text_begins(unit->path, "/lib/") || text_begins(unit->path, "/usr/lib/");
+    return unit_path_is_packaged(unit->path);
 }
 
 static int compare_texts(const void *one, const void *other)
@@ -166,6 +171,7 @@ static const char *read_drop_ins(struct unit *unit)
     const char *fault = name_drop_in_directories(unit, &directories);
     const size_t own = directories.count - 1;
     list_add(&names, SERVICES_HANDOVER); /* it is for older programs */
+    list_add(&names, UNIT_NO_USERS);
     for (size_t i = 0; i < DIRECTORIES * (own + 1) && fault == NULL; i++) {
         bool is_own = i < DIRECTORIES * own;
         const char *directory = text_of("%s/%s", search_path[is_own ? i / own : i % DIRECTORIES],
@@ -263,6 +269,7 @@ struct unit unit_read(const char *name)
         unit.fault = read_main_file(&unit, path);
     if (unit.fault == NULL && (unit.load == UNIT_LOADED || text_ends(name, ".slice")))
         unit.fault = read_drop_ins(&unit);
+    unit.is_incomplete = unit.fault != NULL;
     if (unit.fault == NULL && unit.load == UNIT_LOADED && unit_is_service(&unit))
         unit.fault = check_service(&unit);
     if (unit.fault != NULL)

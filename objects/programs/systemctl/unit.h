@@ -12,6 +12,8 @@
 #define UNIT_PROPERTIES "/etc/systemd/system.control"
 #define UNIT_RUNTIME_PROPERTIES "/run/systemd/system.control"
 #define UNIT_TRANSIENT "/run/systemd/transient"
+/* The generator's drop-in that turns PrivateUsers= off. It is not read here. */
+#define UNIT_NO_USERS "00-eidolon-users.conf"
 
 enum unit_load { UNIT_LOADED, UNIT_NOT_FOUND, UNIT_MASKED, UNIT_BAD };
 
@@ -19,10 +21,12 @@ struct unit {
     const char *name; /* with the type suffix; aliases are resolved */
     const char *path; /* "": there is none */
     enum unit_load load;
-    struct list files;    /* all that were read */
-    struct list settings; /* KEY=VALUE, in their order */
-    struct list warnings; /* about malformed lines */
-    const char *fault;    /* why it is UNIT_BAD */
+    struct list files;        /* all that were read */
+    struct list settings;     /* KEY=VALUE, in their order */
+    struct list own_settings; /* those that no package's file has */
+    struct list warnings;     /* about malformed lines */
+    const char *fault;        /* why it is UNIT_BAD */
+    bool is_incomplete;       /* the fault is that a file cannot be read */
 };
 
 /* Appends `.service` if `name` has no type suffix. NULL: the name is invalid. */
@@ -31,7 +35,8 @@ const char *unit_name(const char *name);
 struct unit unit_read(const char *name);
 bool unit_is_service(const struct unit *unit);
 bool unit_is_script(const struct unit *unit);
-/* Is its file below /lib or /usr/lib? */
+/* Is its file, or that at `path`, below /lib or /usr/lib? */
+bool unit_path_is_packaged(const char *path);
 bool unit_is_packaged(const struct unit *unit);
 /* The names of all units that have a file. */
 struct list unit_names(void);

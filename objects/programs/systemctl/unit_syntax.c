@@ -80,6 +80,8 @@ const char *unit_syntax_read(struct unit *unit, const char *path)
             doubt = "keys are case-sensitive";
         else
             list_add(&unit->settings, text_of("%s=%s", key, trimmed(value)));
+        if (doubt == NULL && !unit_path_is_packaged(path))
+            list_add(&unit->own_settings, unit->settings.items[unit->settings.count - 1]);
         if (doubt != NULL && unit->warnings.count < WARNINGS_MAX)
             list_add(&unit->warnings, text_of("%s, line %u: ignored, as %s", path, number, doubt));
     }

@@ -175,7 +175,7 @@ static bool keep_low_ports(void)
            prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, BIND_SERVICE, 0, 0) == 0;
 }
 
-static uint64_t capabilities_named(const char *line)
+uint64_t user_capabilities_named(const char *line)
 {
     static const char names[] = /* in the order of their numbers */
         "CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP "
@@ -195,7 +195,7 @@ static uint64_t capabilities_named(const char *line)
     return set;
 }
 
-bool user_bound_capabilities(const struct unit *unit)
+uint64_t user_bounding_set(const struct unit *unit)
 {
     static const char key[] = "CapabilityBoundingSet=";
     uint64_t kept = UINT64_MAX;
@@ -204,18 +204,13 @@ bool user_bound_capabilities(const struct unit *unit)
             continue;
         const char *line = unit->settings.items[i] + strlen(key);
         const bool is_inverted = *line == '~';
-        const uint64_t named = capabilities_named(line + is_inverted);
+        const uint64_t named = user_capabilities_named(line + is_inverted);
         if (named == 0 || kept == UINT64_MAX)
             kept = is_inverted ? ~named : named;
         else
             kept = is_inverted ? kept & ~named : kept | named;
     }
-    for (unsigned long number = 0; number < 64; number++) {
-        if ((kept >> number & 1) == 0 && prctl(PR_CAPBSET_READ, number, 0, 0, 0) > 0 &&
-            prctl(PR_CAPBSET_DROP, number, 0, 0, 0) != 0)
-            return false;
-    }
-    return true;
+    return kept;
 }
 
 bool user_become(const struct unit *unit, const struct user *user)

@@ -5,6 +5,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_USER_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "objects/programs/systemctl/limits.h"
@@ -25,8 +26,9 @@ const char *user_of(const struct unit *unit, struct user *user);
 /* Does the unit ask for another user than root? Allocates nothing. */
 bool user_is_asked_for(const struct unit *unit);
 
-/* Apply CapabilityBoundingSet= to this process, before user_become. False, with errno: it failed. */
-bool user_bound_capabilities(const struct unit *unit);
+/* The capabilities of a list of names, and those that CapabilityBoundingSet= keeps. */
+uint64_t user_capabilities_named(const char *line);
+uint64_t user_bounding_set(const struct unit *unit);
 
 /* Switches to the user. False, with errno: the process may still be root, and must not continue. */
 bool user_become(const struct unit *unit, const struct user *user);

@@ -24,7 +24,8 @@
 #define SERVICES_COMMANDS "/usr/local/sbin"   /* has the links `reboot`, `poweroff` and `halt` */
 #define SERVICES_UTMP "/run/utmp"
 
-#define SERVICES_LIST_TLS "list-tls" /* the argument for systemctl/tls_services.h */
+#define SERVICES_LIST_TLS "list-tls"         /* the argument for systemctl/tls_services.h */
+#define SERVICES_LIST_REFUSED "list-refused" /* ... and for systemctl/refused.h */
 
 #define SERVICES_LOGIN "login-session"   /* the program's name for systemctl/login_session.h */
 #define SERVICES_RUNUSER "/sbin/runuser" /* or that below /usr */

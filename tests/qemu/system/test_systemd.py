@@ -40,13 +40,14 @@ class Systemd(lab.TestCase):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         cls.debian = lab.Cluster(os.path.join(folder, "d"))
         cls.debian.command("create", "--system", "debian", "--world-memory", 768, "--package",
-                           "nginx-light", "--package", "cron", "--env", f"MODE={VALUE}",
-                           timeout_s=DEADLINE_S)
+                           "nginx-light", "--package", "cron", "--package", "redis-server",
+                           "--env", f"MODE={VALUE}", timeout_s=DEADLINE_S)
         cls.addClassCleanup(cls.debian.command, "destroy")
         cls.debian.start(DEADLINE_S)
         # A shell waits for systemd for only a minute, and a busy host can take longer.
         wait_until(lambda: cls.debian.try_command("shell", "--", "test", "-S", SOCKET).returncode
                    == OK, "systemd listens", DEADLINE_S, pause_s=1)
+        cls.debian.command("shell", "--", "useradd", "-mu", 2000, "ann")
 
     def setUp(self):
         self.assert_running()
@@ -185,6 +186,24 @@ class Systemd(lab.TestCase):
         self.assertIn("Connection refused", said)
         self.assertEqual(self.sh("hostnamectl --transient"), self.sh("uname -n"))
 
+    def test_a_package_with_a_sandbox_starts_and_is_marked(self):
+        self.assertEqual(self.sh("redis-cli ping"), "PONG")
+        self.await_warning("redis-server", "cannot enforce: ProtectProc=, PrivateUsers=")
+
+    def test_denied_addresses_are_out_of_reach_from_the_first_command_on(self):
+        self.addCleanup(self.sh, "systemctl reset-failed")
+        ping = "/usr/bin/redis-cli ping"
+        run = f"systemd-run -qPG -p IPAddressDeny=any %s {ping} 2>&1 | cat"
+        self.assertEqual(self.sh(run % "-p IPAddressAllow=localhost"), "PONG")
+        said = self.sh(run % f"-p 'ExecStartPre=-{ping}'")
+        self.assertEqual(said.count("Operation not permitted"), 2, said)
+
+    def test_a_restriction_that_cannot_be_enforced_refuses_the_start(self):
+        self.addCleanup(self.sh, "rm /etc/systemd/system/own.service; systemctl reset-failed")
+        self.sh("""printf '[Service]\\nProtectProc=invisible\\nExecStart=touch /ran\\n' \\
+            >/etc/systemd/system/own.service; ! systemctl start own && test ! -e /ran""")
+        wait_until(lambda: "cannot enforce ProtectProc=" in self.sh("journalctl -u own"), "why")
+
     def login(self, command):
         config = os.path.join(self.folder(), "ssh")
         with open(config, "w") as file:
@@ -197,7 +216,7 @@ class Systemd(lab.TestCase):
         wait_until(lambda: text in self.sh(f"journalctl -p warning -u {unit}"), text, pause_s=1)
 
     def test_a_login_has_its_limits_its_slice_and_its_own_manager(self):
-        self.sh("useradd -mu 2000 ann; echo 'ann hard nproc 50' >/etc/security/limits.d/ann.conf; "
+        self.sh("echo 'ann hard nproc 50' >/etc/security/limits.d/ann.conf; "
                 "systemctl set-property user-2000.slice TasksMax=77 CPUQuota=10%")
         self.assertEqual(
             self.login("ulimit -Hp; cat /sys/fs/cgroup$(cut -d: -f3 /proc/$$/cgroup)/../pids.max; "
@@ -205,10 +224,15 @@ class Systemd(lab.TestCase):
             ["50", "77", "/run/user/2000", "running"])
         self.await_warning("user-2000.slice", "no effect in an Eidolon world: CPUQuota=")
 
+    def test_a_login_has_the_variables_of_etc_environment(self):
+        self.addCleanup(self.sh, "sed -i /^OF_LOGINS=/d /etc/environment")
+        self.sh("echo 'OF_LOGINS=\"a b\"' >>/etc/environment")
+        self.assertEqual(self.login("printenv OF_LOGINS"), ["a", "b"])
+
     def test_a_setting_without_effect_is_named_in_the_journal_of_its_unit(self):
-        self.sh("systemd-run -u idle -p CPUWeight=1 -p IPAddressDeny=any -p TasksMax=9 sleep 1d")
+        self.sh("systemd-run -u idle -p CPUWeight=1 -p IOWeight=1 -p TasksMax=9 sleep 1d")
         self.addCleanup(self.sh, "systemctl stop idle")
-        self.await_warning("idle", "world: CPUWeight=, IPAddressDeny=")
+        self.await_warning("idle", "world: CPUWeight=, IOWeight=")
         self.sh("systemctl set-property --runtime nginx MemoryHigh=1G")
         self.await_warning("nginx", "world: MemoryHigh=")
 

@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sched.h>
@@ -17,6 +16,7 @@
 #include "include/world/container_network.h"
 #include "objects/programs/container/base.h"
 #include "objects/programs/container/files.h"
+#include "objects/programs/container/isolation.h"
 #include "objects/programs/container/network/resolution.h"
 
 static void join_bridge(int control, const struct spec *spec)
@@ -95,13 +95,12 @@ void network_confine(const struct spec *spec)
 void network_create(const struct spec *spec)
 {
     const char *mode = spec_text(spec, "network_mode", "");
-    const struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
     if (strcmp(mode, "host") == 0)
         return;
     must(unshare(CLONE_NEWNET), "create a network namespace");
     const int control = open_control();
     if (strcmp(mode, "none") == 0)
-        must(ioctl(control, SIOCSIFFLAGS, &loopback), "bring the loopback up");
+        loopback_bring_up(control);
     else
         join_bridge(control, spec);
     network_confine(spec);

@@ -3,14 +3,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/restart_default.h"
+#include "objects/programs/systemctl/sandbox/addresses.h"
+#include "objects/programs/systemctl/systemd/check.h"
+#include "objects/programs/systemctl/systemd/systemd.h"
 #include "objects/programs/systemctl/unit.h"
 #include "objects/programs/systemctl/variables.h"
 #include "objects/world/services/places.h"
 
 #define WATCHER "eidolon-status.service"
+#define CHECKS "zz-eidolon-restrictions.conf" /* last, so that no other drop-in resets it */
+#define CHECK_LINE "ExecStartPre=+" SERVICES_INIT " " CHECK_START " %n\n"
+#define UNCHECKED "# This unit needs no check of its restrictions.\n"
 
 static const char *const masked[] = {
     /* The console is the node's log, and no terminal. */
@@ -25,8 +32,15 @@ static const char *const masked[] = {
     "tmp.mount"};
 
 static const char *const files[][2] = {
-    {"service.d/00-eidolon-users.conf",
-     "# A world has no user namespaces.\n[Service]\nPrivateUsers=no\n"},
+    {"service.d/" UNIT_NO_USERS, "# A world has no user namespaces.\n[Service]\nPrivateUsers=no\n"},
+    /* The filter precedes the unit's own ExecStartPre=. It cannot refuse: a condition that fails,
+     * also for a wrong User=, would be no error. */
+    {"service.d/" CHECKS, "# A restriction is enforced, or the unit does not start.\n[Service]\n"
+                          "ExecCondition=-+" SERVICES_INIT " " CHECK_FILTER " %n\n" CHECK_LINE},
+    {"socket.d/" CHECKS, "[Socket]\n" CHECK_LINE},
+    {"systemd-.service.d/" CHECKS, UNCHECKED},
+    {"systemd-.socket.d/" CHECKS, UNCHECKED},
+    {WATCHER ".d/" CHECKS, UNCHECKED},
     {"systemd-.service.d/00-eidolon-watchdog.conf",
      "# Each ping would wake an idle world.\n[Service]\nWatchdogSec=0\n"},
     {"systemd-sysctl.service.d/00-eidolon-refused.conf",
@@ -85,7 +99,23 @@ static const char *restart_lines(const char *directory, const char *name)
     return text_of("Restart=%s\nRestartForceExitStatus=SIGKILL", restart_default(&unit));
 }
 
-static void write_restarts(const char *output)
+/* --- Drop-ins of single units ----------------------------------------------------------------- */
+
+/* The checks cannot run in another root directory. So such a unit starts only if it needs none. */
+static bool must_skip_checks(const char *directory, const char *name, const struct list *names)
+{
+    const char *text = text_of_file(text_of("%s/%s", directory, name));
+    if (text == NULL ||
+        (strstr(text, "RootDirectory") == NULL && strstr(text, "TemporaryFileSystem") == NULL &&
+         !list_has(names, text_of("%s.d", name))))
+        return false;
+    const struct unit unit = unit_read(name);
+    return (unit_value(&unit, "RootDirectory", NULL) != NULL ||
+            unit_value(&unit, "TemporaryFileSystem", NULL) != NULL) &&
+           !addresses_are_denied(&unit) && systemd_check_refusal(&unit) == NULL;
+}
+
+static void write_drop_ins(const char *output)
 {
     static const char *const directories[] = {SERVICES_UNITS, "/usr/local/lib/systemd/system",
                                               "/lib/systemd/system", "/usr/lib/systemd/system"};
@@ -101,9 +131,12 @@ static void write_restarts(const char *output)
         while (i + 1 < DIRECTORIES && at >= ends[i])
             i++;
         if (!text_ends(name, ".service") || text_begins(name, "systemd-") ||
-            unit_name(name) == NULL || starts_on_demand(name, &names))
+            unit_name(name) == NULL)
             continue;
-        const char *lines = restart_lines(directories[i], name);
+        if (must_skip_checks(directories[i], name, &names))
+            boot_files_write(text_of("%s/%s.d/" CHECKS, output, name), UNCHECKED);
+        const char *lines =
+            starts_on_demand(name, &names) ? NULL : restart_lines(directories[i], name);
         if (lines != NULL)
             boot_files_write(
                 text_of("%s/%s.d/00-eidolon-restart.conf", output, name),
@@ -136,8 +169,19 @@ int generator_write_units(const char *normal, const char *late)
         boot_files_write(text_of("%s/systemd-.service.d/00-eidolon-credentials.conf", normal),
                          "# A world has no fsopen(2).\n[Service]\nImportCredential=\n");
     boot_files_link(text_of("%s/sysinit.target.wants/" WATCHER, normal), "../" WATCHER);
-    write_restarts(late);
+    write_drop_ins(late);
     return 0;
+}
+
+int generator_renew(void)
+{
+    if (access(UNIT_GENERATED "/service.d/" CHECKS, F_OK) == 0)
+        return 0;
+    const int result =
+        systemd_call((const char *[]){"systemctl", "daemon-reload", NULL}, STDERR_FILENO);
+    return result != 0 ? result
+                       : systemd_call((const char *[]){"systemctl", "try-restart", WATCHER, NULL},
+                                      STDERR_FILENO);
 }
 
 int generator_print_variables(void)

@@ -11,6 +11,9 @@
  * (systemd.generator(7)). */
 int generator_write_units(const char *normal, const char *late);
 
+/* Reloads systemd if it runs without the checks of systemd/check.h, as after an upgrade. */
+int generator_renew(void);
+
 /* The variables of SERVICES_ENVIRONMENT (systemd.environment-generator(7)). */
 int generator_print_variables(void);
 

@@ -6,29 +6,28 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "objects/programs/container/isolation.h"
 #include "objects/programs/systemctl/boot_files.h"
+#include "objects/programs/systemctl/sandbox/addresses.h"
+#include "objects/programs/systemctl/sandbox/unenforced.h"
 #include "objects/programs/systemctl/unit.h"
 #include "objects/programs/systemctl/words.h"
 #include "objects/world/services/places.h"
 
-/* They need controllers, BPF programs, pressure files, user namespaces or options of proc that a
- * world lacks. */
+/* These tune or count. They need controllers, BPF programs or pressure files that a world lacks. */
 static const char keys[] =
     "CPUQuota CPUWeight CPUShares StartupCPUWeight AllowedCPUs AllowedMemoryNodes "
     "IOWeight StartupIOWeight IODeviceWeight IOReadBandwidthMax IOWriteBandwidthMax IOReadIOPSMax "
     "IOWriteIOPSMax IODeviceLatencyTargetSec IOAccounting BlockIOWeight "
     "MemoryMin MemoryLow MemoryHigh MemorySwapMax MemoryZSwapMax ManagedOOMSwap "
-    "ManagedOOMMemoryPressure IPAddressDeny IPAccounting IPIngressFilterPath IPEgressFilterPath "
-    "SocketBindDeny RestrictNetworkInterfaces RestrictFileSystems BPFProgram NFTSet "
-    "DeviceAllow DevicePolicy ProtectProc ProcSubset PrivateUsers";
+    "ManagedOOMMemoryPressure IPAccounting NFTSet";
 
-static struct list find_ignored(const char *name)
+static struct list find_ignored(const struct unit *unit)
 {
-    const struct unit unit = unit_read(name);
     struct list found = {0}, all = {0};
     words_add(&all, keys);
     for (size_t i = 0; i < all.count; i++) {
-        const char *value = unit_value(&unit, all.items[i], "no");
+        const char *value = unit_value(unit, all.items[i], "no");
         if (!text_is_one_of(value, "no false off auto default all infinity"))
             list_add(&found, text_of("%s=", all.items[i]));
     }
@@ -54,10 +53,16 @@ static bool send_to_journal(const char *name, const char *warning)
 /* NULL: there is nothing to warn of. */
 static const char *warning_for(const char *name)
 {
-    const struct list found = find_ignored(name);
+    const struct unit unit = unit_read(name);
+    const struct list found = find_ignored(&unit);
+    const char *mark = unenforced_warning(&unit);
+    if (mark == NULL && (text_ends(name, ".slice") || text_ends(name, ".scope")))
+        mark = unenforced_refusal(&unit); /* nothing refuses these */
     if (found.count > 0)
-        return text_of("%s has settings that have no effect in an Eidolon world: %s", name,
-                       list_join(&found, ", "));
+        return text_of("%s has settings that have no effect in an Eidolon world: %s%s%s", name,
+                       list_join(&found, ", "), mark == NULL ? "" : "; ", mark == NULL ? "" : mark);
+    if (mark != NULL)
+        return mark;
     if (strcmp(name, "user.slice") == 0 &&
         list_of_paths("/etc/systemd/system*/user*.slice*").count > 0 &&
         list_of_paths("/lib/*/security/pam_systemd.so").count == 0 &&
@@ -74,10 +79,43 @@ static void warn(const char *name, const char *path)
         boot_files_write(path, warning);
 }
 
+/* For what systemd/check.h does not see: scopes, systemd's own units, and changes of running ones. */
+static void filter(const char *directory)
+{
+    const size_t mark = pool_mark();
+    const char *name = path_name(directory);
+    if (unit_name(name) == name) {
+        const struct unit unit = unit_read(name);
+        const bool is_read =
+            !unit.is_incomplete && (unit.files.count > 0 || text_ends(name, ".slice"));
+        const char *fault = is_read ? addresses_apply(&unit, directory) : NULL;
+        if (fault != NULL)
+            (void)send_to_journal(name, fault);
+    }
+    pool_back_to(mark);
+}
+
+static void filter_by_name(const char *name)
+{
+    for (const char *slices = CGROUPS; strlen(slices) < sizeof CGROUPS "/*.slice/*.slice/*.slice";
+         slices = text_of("%s/*.slice", slices)) {
+        const struct list parents = list_of_paths(slices);
+        for (size_t i = 0; i < parents.count; i++) {
+            const char *directory = text_of("%s/%s", parents.items[i], name);
+            if (access(directory, F_OK) == 0)
+                filter(directory);
+        }
+    }
+}
+
 void systemd_ignored_note(const char *name, const char *state)
 {
     const size_t mark = pool_mark();
     const char *path = text_of(SERVICES_STATE "/%s.ignored", name);
+    if (strcmp(state, "active") == 0 &&
+        (text_ends(name, ".scope") ||
+         (text_begins(name, "systemd-") && text_ends(name, ".service"))))
+        filter_by_name(name);
     if (unit_name(name) == name && !text_begins(name, "systemd-")) {
         if (text_is_one_of(state, "inactive failed"))
             (void)unlink(path);
@@ -108,8 +146,10 @@ void systemd_ignored_note_all(int watches)
     watch_properties(watches, UNIT_RUNTIME_PROPERTIES);
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
         const struct list paths = list_of_paths(text_of("/sys/fs/cgroup/%s", patterns[i]));
-        for (size_t at = 0; at < paths.count; at++)
+        for (size_t at = 0; at < paths.count; at++) {
+            filter(paths.items[at]);
             systemd_ignored_note(path_name(paths.items[at]), "active");
+        }
     }
     pool_back_to(mark);
 }

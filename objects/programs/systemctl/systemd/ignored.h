@@ -1,4 +1,5 @@
-/* Warns in a unit's journal of the settings that systemd accepts, but cannot enforce in a world. */
+/* Warns in a unit's journal of the settings that systemd accepts, but cannot enforce in a world.
+ * It also keeps the address lists of running units current (sandbox/addresses.h). */
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_IGNORED_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_SYSTEMD_IGNORED_H
 
