@@ -37,8 +37,8 @@ $(build)/linux/objects/linux/memory/vdso_image.S.o: $(build)/linux/vdso.so
 # `systemctl`, an ordinary program that each world gives to its system. That may have no C library, so
 # it brings a small one along.
 systemctl_sources := $(sort $(wildcard $(addprefix objects/programs/systemctl/,*.c */*.c)))
-systemctl_sources += $(addprefix objects/programs/container/,base.c files.c isolation.c)
-$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/container/*.h) \
+systemctl_sources += $(sort $(wildcard objects/programs/common/*.c))
+$(build)/linux/systemctl: $(systemctl_sources) $(wildcard objects/programs/common/*.h) \
 		$(wildcard $(addprefix objects/programs/systemctl/,*.h */*.h)) \
 		include/world/address_filter.h include/world/container_store.h \
 		objects/world/services/places.h objects/world/services/text_form.h

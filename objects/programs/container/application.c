@@ -5,10 +5,10 @@
 #include <sys/stat.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/control.h"
 #include "objects/programs/container/edits.h"
-#include "objects/programs/container/files.h"
 #include "objects/programs/container/network/names.h"
 #include "objects/programs/container/network/network.h"
 #include "objects/programs/container/one_off.h"

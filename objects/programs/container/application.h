@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 /* Before `up` sends files: checks the world, and removes what an earlier one has left. */
 int application_prepare(void);

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/container/unit.h"
 
 static const char *directory_of(const struct spec *spec)

@@ -1,7 +1,8 @@
 # build/container: the runtime that `eidolon up` sends into a world.
 
 container_sources := $(sort $(wildcard $(addprefix objects/programs/container/,*.[ch] */*.[ch])))
-container_shared := $(addprefix objects/programs/systemctl/,pool.c accounts.c log_reader.c)
+container_shared := $(addprefix objects/programs/systemctl/,accounts.c log_reader.c)
+container_shared += $(sort $(wildcard objects/programs/common/*.[ch]))
 container_shared += $(wildcard objects/programs/file_stream/*.[ch])
 
 $(build)/eidolon: | $(build)/container

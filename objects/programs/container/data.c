@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/control.h"
-#include "objects/programs/container/files.h"
 #include "objects/programs/container/mounts.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/file_stream/pack.h"

@@ -9,8 +9,8 @@
 
 #include "include/world/container_edits.h"
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/limits.h"
 
 struct edit {

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/container/cgroup.h"
 #include "objects/programs/container/launch.h"
 #include "objects/programs/container/limits.h"

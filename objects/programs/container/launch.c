@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/accounts.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -2,8 +2,6 @@
 #ifndef OBJECTS_PROGRAMS_CONTAINER_LIMITS_H
 #define OBJECTS_PROGRAMS_CONTAINER_LIMITS_H
 
-#define LINKS_MAX 40 /* symlinks followed to a mount point, as on Linux */
-
 /* Docker's defaults. */
 #define SHM_BYTES (64 << 20)
 #define STOP_GRACE_MS 10000
@@ -14,11 +12,6 @@
 #define CHECK_TIMEOUT_MS 30000
 #define CHECK_RETRIES 3
 #define CHECK_OUTPUT_BYTES 4096
-
-/* A Compose file's durations assume real processors. */
-#define EMULATION_FACTOR 10
-#define EMULATION_EXTRA_MS_MAX \
-    120000 /* a database's first start fits; a failure still shows soon */
 
 #define EDITS_NAMED_MAX 50 /* changed files, and as many conflicts; more are only counted */
 #define EDITS_PIECE_BYTES (64 << 10) /* read at once; holds any symbolic link */

@@ -7,8 +7,8 @@
 
 #include "include/world/container_network.h"
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/output.h"
 #include "objects/programs/container/state.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/container/application.h"
-#include "objects/programs/container/base.h"
 #include "objects/programs/container/control.h"
 #include "objects/programs/container/data.h"
 #include "objects/programs/container/enter.h"

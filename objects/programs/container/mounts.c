@@ -7,9 +7,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/network/network.h"
 

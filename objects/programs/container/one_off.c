@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/cgroup.h"
-#include "objects/programs/container/files.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/state.h"
 #include "objects/programs/container/supervisor.h"

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/state.h"
 
 static bool is_outdated(const struct spec *old, const struct spec *next)

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/systemctl/log_reader.h"
 

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/enter.h"
-#include "objects/programs/container/files.h"
 #include "objects/programs/container/state.h"
 
 void report_file(const char *path, size_t bytes_max)

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/container/enter.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/network/network.h"

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 
 /* Takes `file`, the result of opening `path`. */
 static struct spec load(const char *name, const char *path, int file)

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 struct spec {
     const char *name;

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/files.h"
 
 struct state state_read(const struct spec *spec)
 {

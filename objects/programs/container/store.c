@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/output.h"
 #include "objects/programs/container/rootfs.h"
 #include "objects/programs/container/tags.h"

@@ -12,10 +12,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/container/cgroup.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
 #include "objects/programs/container/launch.h"
 #include "objects/programs/container/limits.h"
 #include "objects/programs/container/mounts.h"

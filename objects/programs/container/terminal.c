@@ -8,7 +8,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 
 union rights {
     struct cmsghdr header;

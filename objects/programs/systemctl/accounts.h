@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 enum account_kind { ACCOUNT_USER, ACCOUNT_GROUP };
 

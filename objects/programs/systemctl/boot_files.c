@@ -9,8 +9,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "objects/programs/common/pool.h"
 #include "objects/programs/systemctl/crontab.h"
-#include "objects/programs/systemctl/pool.h"
 #include "objects/world/services/places.h"
 
 #define DIVERSIONS "/var/lib/dpkg/diversions"

@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 /* A line at a time, because BusyBox's sysctl ends at the first one that is refused. */
 static bool apply_line(const char *line)

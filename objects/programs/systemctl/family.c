@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/programs/common/pool.h"
 #include "objects/programs/systemctl/limits.h"
-#include "objects/programs/systemctl/pool.h"
 #include "objects/world/services/places.h"
 
 static struct {

@@ -2,7 +2,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_FOLLOW_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_FOLLOW_H
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 /* Prints the last `lines` of each log, then new ones until nobody reads them. `units` has names or
  * patterns; none: all. Lines begin with their log's name, unless one is named.

@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/systemctl/directories.h"
 #include "objects/programs/systemctl/init.h"
 #include "objects/programs/systemctl/notify.h"

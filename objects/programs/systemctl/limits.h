@@ -2,7 +2,6 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_LIMITS_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_LIMITS_H
 
-#define POOL_BYTES (16u << 20)  /* the arena of one run; untouched pages cost nothing */
 #define UNIT_NAME_BYTES_MAX 200 /* must fit a file name, with a suffix */
 #define JOB_UNITS_MAX 512       /* started at once */
 #define FAMILY_MAX 4096         /* processes scanned; a world has no more */

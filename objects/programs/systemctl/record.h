@@ -13,7 +13,7 @@
 #include <sys/types.h>
 #include <time.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 enum phase { PHASE_DEAD, PHASE_STARTS, PHASE_RUNS, PHASE_EXITED, PHASE_STOPS, PHASE_PAUSES };
 

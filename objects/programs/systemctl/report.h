@@ -3,7 +3,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_REPORT_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_REPORT_H
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 enum { REPORT_NOT_ACTIVE = 3 };
 /* The exit code of `eidolon log --service` for an unknown service. */

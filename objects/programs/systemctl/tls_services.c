@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/programs/common/pool.h"
 #include "objects/programs/systemctl/family.h"
-#include "objects/programs/systemctl/pool.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/systemd/systemd.h"
 

@@ -4,7 +4,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_UNIT_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_UNIT_H
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 #define UNIT_TYPES "service target timer socket path mount automount swap device slice scope"
 #define UNIT_GENERATED "/run/systemd/generator"

@@ -3,7 +3,7 @@
 #ifndef OBJECTS_PROGRAMS_SYSTEMCTL_VARIABLES_H
 #define OBJECTS_PROGRAMS_SYSTEMCTL_VARIABLES_H
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 /* Loads SERVICES_ENVIRONMENT, if it exists. */
 const char *variables_add_system(struct list *environment);

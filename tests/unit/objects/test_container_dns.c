@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/container/network/names.h"
 #include "objects/programs/container/network/resolver.h"
 #include "tests/unit/support/test.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "include/world/container_network.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/spec.h"
 
 #define NAMES_FILE "names"

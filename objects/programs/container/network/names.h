@@ -2,8 +2,8 @@
 #ifndef OBJECTS_PROGRAMS_CONTAINER_NETWORK_NAMES_H
 #define OBJECTS_PROGRAMS_CONTAINER_NETWORK_NAMES_H
 
+#include "objects/programs/common/pool.h"
 #include "objects/programs/container/network/dns.h"
-#include "objects/programs/systemctl/pool.h"
 
 #define NAMES_DIRECTORY "dns"
 

@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "include/world/container_network.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/container/network/resolution.h"
 
 static void join_bridge(int control, const struct spec *spec)

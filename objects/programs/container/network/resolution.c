@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "include/world/container_network.h"
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 #include "objects/programs/container/network/names.h"
 #include "objects/programs/container/network/resolver.h"
 

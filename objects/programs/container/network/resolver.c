@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/container/network/names.h"
 
 enum { PREFIX_BYTES = 2 }; /* the length before each message over TCP; the buffers always have it */

@@ -5,8 +5,8 @@
 
 #include <netinet/in.h>
 
+#include "objects/programs/common/pool.h"
 #include "objects/programs/container/limits.h"
-#include "objects/programs/systemctl/pool.h"
 
 struct resolver {
     int udp, tcp; /* bound and listening; non-blocking */

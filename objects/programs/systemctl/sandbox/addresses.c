@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "include/world/address_filter.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/words.h"
 
 /* ADDRESS[/BITS] */

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/systemctl/sandbox/call_names.h"
 #include "objects/programs/systemctl/sandbox/sandbox.h"
 #include "objects/programs/systemctl/words.h"

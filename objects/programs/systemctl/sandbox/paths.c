@@ -9,9 +9,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/directories.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"
@@ -247,7 +247,7 @@ static const char *point_of(char *line)
     char *point = strsep(&line, " "), *to = point;
     for (const char *from = point; *from != 0; from++) {
         const bool is_escape = *from == '\\';
-        *to++ = is_escape ? (char)strtol((char[]){from[1], from[2], from[3], 0}, NULL, 8) : *from;
+        *to++ = (char)(is_escape ? strtol((char[]){from[1], from[2], from[3], 0}, NULL, 8) : *from);
         from += is_escape ? 3 : 0;
     }
     *to = 0;

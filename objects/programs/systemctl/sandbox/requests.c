@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 #include "objects/programs/systemctl/launch.h"
 #include "objects/programs/systemctl/limits.h"
 #include "objects/programs/systemctl/record.h"

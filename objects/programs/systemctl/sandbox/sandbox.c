@@ -9,8 +9,8 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/sandbox/addresses.h"
 #include "objects/programs/systemctl/sandbox/paths.h"
 #include "objects/programs/systemctl/user.h"

@@ -4,8 +4,8 @@
 #include <sched.h>
 #include <string.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/sandbox/addresses.h"
 #include "objects/programs/systemctl/sandbox/unenforced.h"
 

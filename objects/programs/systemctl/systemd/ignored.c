@@ -6,7 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/isolation.h"
 #include "objects/programs/systemctl/boot_files.h"
 #include "objects/programs/systemctl/sandbox/addresses.h"
 #include "objects/programs/systemctl/sandbox/unenforced.h"

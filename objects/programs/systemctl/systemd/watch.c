@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 #include "objects/programs/systemctl/record.h"
 #include "objects/programs/systemctl/systemd/ignored.h"
 #include "objects/programs/systemctl/systemd/restarts.h"

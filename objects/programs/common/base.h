@@ -1,6 +1,6 @@
-/* Error, time and process helpers of the container runtime. Errors are fatal. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_BASE_H
-#define OBJECTS_PROGRAMS_CONTAINER_BASE_H
+/* Error, time and process helpers. Errors are fatal. */
+#ifndef OBJECTS_PROGRAMS_COMMON_BASE_H
+#define OBJECTS_PROGRAMS_COMMON_BASE_H
 
 #include <stdbool.h>
 #include <stdint.h>

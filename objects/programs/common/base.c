@@ -1,4 +1,4 @@
-#include "objects/programs/container/base.h"
+#include "objects/programs/common/base.h"
 
 #include <cpuid.h>
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "include/world/container_store.h"
-#include "objects/programs/container/limits.h"
+#include "objects/programs/common/limits.h"
 
 #define CPUID_HYPERVISOR 0x40000000
 
@@ -26,7 +26,7 @@ static _Noreturn void fail(void)
 
 static void print_line(const char *before, const char *format, va_list values, const char *reason)
 {
-    char text[2 * CHECK_OUTPUT_BYTES];
+    char text[MESSAGE_BYTES_MAX];
     (void)vsnprintf(text, sizeof text, format, values);
     (void)fprintf(stderr, "%s%s%s%s\n", before, text, *reason == 0 ? "" : ": ", reason);
 }
@@ -90,7 +90,7 @@ int await_exit(pid_t child)
 
 bool relay_errors(int pipe)
 {
-    char piece[CHECK_OUTPUT_BYTES];
+    char piece[MESSAGE_BYTES_MAX];
     bool has_any = false;
     for (ssize_t got; (got = read(pipe, piece, sizeof piece)) > 0; has_any = true)
         (void)!write(STDERR_FILENO, piece, (size_t)got);

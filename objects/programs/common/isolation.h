@@ -1,7 +1,7 @@
 /* The steps that isolate a container, and a service with a sandbox (systemctl/sandbox). Errors are
  * fatal. `root` is an open directory, in which a `target` is resolved, and created if missing. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_ISOLATION_H
-#define OBJECTS_PROGRAMS_CONTAINER_ISOLATION_H
+#ifndef OBJECTS_PROGRAMS_COMMON_ISOLATION_H
+#define OBJECTS_PROGRAMS_COMMON_ISOLATION_H
 
 #include <stdbool.h>
 #include <stdint.h>

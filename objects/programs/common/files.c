@@ -1,4 +1,4 @@
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,8 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/limits.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/limits.h"
 
 enum { RESOLVE_NO_SYMLINKS = 4, RESOLVE_IN_ROOT = 16 };
 

@@ -1,7 +1,7 @@
 /* An arena allocator, with strings and string lists. Memory is freed only at exit, or back to a
  * mark. Exceeding POOL_BYTES is a fatal error. */
-#ifndef OBJECTS_PROGRAMS_SYSTEMCTL_POOL_H
-#define OBJECTS_PROGRAMS_SYSTEMCTL_POOL_H
+#ifndef OBJECTS_PROGRAMS_COMMON_POOL_H
+#define OBJECTS_PROGRAMS_COMMON_POOL_H
 
 #include <stdbool.h>
 #include <stddef.h>

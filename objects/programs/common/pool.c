@@ -1,4 +1,4 @@
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/programs/systemctl/limits.h"
+#include "objects/programs/common/limits.h"
 #include "objects/world/services/text_form.h"
 
 static _Alignas(16) char pool[POOL_BYTES];

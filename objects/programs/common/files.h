@@ -1,11 +1,11 @@
-/* File helpers for the store, and path resolution among untrusted symlinks. Errors are fatal. */
-#ifndef OBJECTS_PROGRAMS_CONTAINER_FILES_H
-#define OBJECTS_PROGRAMS_CONTAINER_FILES_H
+/* File helpers, and path resolution among untrusted symlinks. Errors are fatal. */
+#ifndef OBJECTS_PROGRAMS_COMMON_FILES_H
+#define OBJECTS_PROGRAMS_COMMON_FILES_H
 
 #include <sys/stat.h>
 #include <sys/types.h>
 
-#include "objects/programs/systemctl/pool.h"
+#include "objects/programs/common/pool.h"
 
 bool file_exists(const char *path);
 /* Writes in place, so that a bind mount shows it. */

@@ -1,4 +1,4 @@
-#include "objects/programs/container/isolation.h"
+#include "objects/programs/common/isolation.h"
 
 #include <fcntl.h>
 #include <net/if.h>
@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "objects/programs/container/base.h"
-#include "objects/programs/container/files.h"
+#include "objects/programs/common/base.h"
+#include "objects/programs/common/files.h"
 
 /* --- Mounts ----------------------------------------------------------------------------------- */
 
