@@ -192,8 +192,8 @@ class ProjectIdentityTest(Case):
         files = {"desk.py": DESK.replace("application()", "application('b')"),
                  "main.py": "import desk\nroot.other = desk.Desk()"}
         self.refused(files, 'now names the application "b"')
-        self.deploy(files, project="/programs/inn-9999")
-        self.deploy({}, project="/programs/inn-9999")
+        self.deploy(files, project="/programs/shop-9999")
+        self.deploy({}, project="/programs/shop-9999")
         self.check("root.other.open(), type(root.other) is type(root.desk)", ((1,) * 5, False))
         self.check_second_ticket()
 

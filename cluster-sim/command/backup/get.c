@@ -8,6 +8,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/timestamp.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/client/python_text.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/item.h"
 
@@ -51,10 +52,20 @@ static enum outcome read_backup(struct backup_input *input, const char *object, 
     return outcome;
 }
 
+static enum outcome check_discard(const struct arguments *arguments)
+{
+    const bool has_discard = arguments_repeated(arguments, &discard_option, 0) != NULL;
+    return has_discard && !arguments_has(arguments, &get_to_option)
+               ? outcome_fail(OUTCOME_USAGE, "--discard is for objects that come into the world: "
+                                             "it goes with --at and --to")
+               : OUTCOME_OK;
+}
+
 static enum outcome get_from_backup(const struct arguments *arguments)
 {
     static struct backup_input input;
     char object[REMOTE_NAME_BYTES_MAX], path[PATH_MAX];
+    TRY(check_discard(arguments));
     if (arguments_has(arguments, &get_at_option) || arguments_has(arguments, &get_to_option)) {
         return outcome_fail(OUTCOME_USAGE,
                             "--at and --to need a cluster's directory; --backup ID chooses a "
@@ -82,6 +93,7 @@ static enum outcome get_from_cluster(struct cluster *cluster, const struct argum
                             "its place, and --at MOMENT reads a restore point",
                             cluster->shown);
     }
+    TRY(check_discard(arguments));
     return item_run_get(cluster, arguments);
 }
 
@@ -94,7 +106,8 @@ const struct command cmd_get = {
         "and the default is its own name in the current directory. If the world has crashed "
         "or hangs, the files are read from the nodes' disks. DIR may also be a backup file, "
         "- for standard input, or a repository; none of its programs run. " HELP_RESTORE_POINT,
-    .options = {&get_at_option, &get_to_option, &backup_option, &passphrase_file_option},
+    .options = {&get_at_option, &get_to_option, &discard_option, &backup_option,
+                &passphrase_file_option},
     .example = "get demo /srv/www --at 10m --to /srv/www.old",
     .is_alone = names_backup,
     .alone = get_from_backup,

@@ -1,6 +1,9 @@
 #include "cluster-sim/command/client/python_text.h"
 
+#include <string.h>
+
 #include "cluster-sim/command/base/names.h"
+#include "cluster-sim/command/base/outcome.h"
 
 const struct command_option discard_option = {
     "--discard", "NAME", .list = OPTION_REPEATED,
@@ -32,4 +35,27 @@ void python_write_discards(FILE *source, const struct arguments *arguments)
         fputs(", ", source);
     }
     fputc(']', source);
+}
+
+char *python_discards(const struct arguments *arguments)
+{
+    char *text = NULL;
+    size_t bytes;
+    FILE *source = open_memstream(&text, &bytes);
+    if (source != NULL) {
+        python_write_discards(source, arguments);
+        (void)fclose(source);
+    }
+    return text;
+}
+
+void python_show_notes(const char *answer)
+{
+    for (const char *line = answer; line != NULL && *line != 0; line += strspn(line, "\r\n")) {
+        const size_t bytes = strcspn(line, "\r\n");
+        if (strncmp(line, "- ", 2) == 0) {
+            progress("%.*s", (int)bytes - 2, line + 2);
+        }
+        line += bytes;
+    }
 }

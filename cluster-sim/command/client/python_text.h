@@ -1,4 +1,4 @@
-/* Writes what the user has typed as Python source for the world. */
+/* Writes what the user has typed as Python source for the world, and shows its notes. */
 #ifndef EIDOLON_COMMAND_CLIENT_PYTHON_TEXT_H
 #define EIDOLON_COMMAND_CLIENT_PYTHON_TEXT_H
 
@@ -14,5 +14,11 @@ void python_write_literal(FILE *source, const char *text);
 
 /* The values of `discard_option`, as a list. */
 void python_write_discards(FILE *source, const struct arguments *arguments);
+
+/* The same as a string, to be freed. NULL: no memory. */
+char *python_discards(const struct arguments *arguments);
+
+/* Show those lines of the world's answer that begin with "- ", without that. It may be NULL. */
+void python_show_notes(const char *answer);
 
 #endif

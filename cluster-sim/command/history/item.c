@@ -156,6 +156,7 @@ enum outcome item_run_get(struct cluster *cluster, const struct arguments *argum
     struct item_transfer transfer = {.now = cluster,
                                      .from = from,
                                      .to = to,
+                                     .arguments = arguments,
                                      .is_absolute = arguments_word(arguments, 1)[0] == '/',
                                      .files = &files};
     if (remote_is_system(cluster)) {

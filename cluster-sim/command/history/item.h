@@ -19,6 +19,7 @@ struct salvage;
 struct item_transfer {
     const struct cluster *then, *now;
     const char *from, *to;
+    const struct arguments *arguments; /* for `--discard` */
     bool is_absolute;      /* `from` means the Linux directory, not an object of that name */
     struct salvage *files; /* has the restore point; gets the count of damaged files */
 };

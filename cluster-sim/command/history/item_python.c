@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/python_text.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
@@ -83,6 +84,7 @@ static enum outcome run(struct passage *passage, const struct cluster *cluster, 
 static enum outcome run_now(struct passage *passage, const char **said)
 {
     enum outcome outcome = run(passage, passage->transfer->now, 0, said);
+    python_show_notes(passage->answer);
     return outcome == OUTCOME_OK || **said == 0 ? outcome : fail(passage, *said);
 }
 
@@ -175,10 +177,16 @@ static enum outcome make_now(struct passage *passage)
         TRY(run_now(passage, &said));
     }
     format_hex((const uint8_t *)passage->transfer->to, strlen(passage->transfer->to), to);
-    (void)snprintf(passage->source, sizeof passage->source, COMING ".finish('%s')", passage->key,
-                   to);
+    char *discards = python_discards(passage->transfer->arguments);
+    if (discards == NULL) {
+        return fail(passage, strerror(ENOMEM));
+    }
+    (void)snprintf(passage->source, sizeof passage->source,
+                   COMING ".discards = %s; " COMING ".finish('%s')", passage->key, discards,
+                   passage->key, to);
+    free(discards);
     TRY(run_now(passage, &said));
-    if (*said != 0) {
+    if (*said != 0 && strncmp(said, "- ", 2) != 0) {
         progress("%s", said);
     }
     if (fseeko(passage->lines, 0, SEEK_SET) != 0) {

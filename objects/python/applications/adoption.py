@@ -5,15 +5,20 @@ has come with restored or imported objects. Byte code of an earlier release has 
 
 from __future__ import annotations
 
+import collections
+import enum
+import functools
 import gc
 import sys
 from collections.abc import Iterator
 from types import FunctionType, ModuleType
 from typing import Any
 
-from _sessions import heap, modules, redefinition, revision, snapshot, statements, update
+from _sessions import heap, imports, modules, pending, redefinition, revision, snapshot, statements
+from _sessions import update
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
+from _sessions.variables import Variables, holds_state
 
 
 def own_functions(cls: type) -> list[Any]:
@@ -27,16 +32,37 @@ def own_functions(cls: type) -> list[Any]:
             for function in redefinition.functions_behind(value) if is_own(function)]
 
 
-def module_for(cls: type, sources: dict[str, Any], scripts: set[str]) -> str | None:
+def is_copy(program: Any, application: Any) -> bool | None:
+    """None: it is no application, or one of them has no name, so the places of its files tell."""
+    if not hasattr(program, "project"):
+        return None
+    if application.is_same(program.name, program.project, program.sources):
+        return True
+    return False if program.name and application.name else None
+
+
+def modules_of(program: Any, application: Any) -> dict[str, ModuleType]:
+    """Those of another program that are copies of the application's, or were."""
+    verdict = program is not application and is_copy(program, application)
+    return {name: module for name, module in list(program.modules.items())
+            if type(module) is ModuleType and vars(module).get("__program__") is program
+            and name != "__main__" and (verdict or verdict is None and name in application.sources
+                                        and modules.is_same_place(application.sources[name][0],
+                                                                  module.__file__ or ""))}
+
+
+def module_for(cls: type, sources: dict[str, Any], application: Any) -> str | None:
     """The application's module of which this class may be a copy."""
     name = vars(cls).get("__module__", "")
-    candidates = scripts if name == "__main__" else {name}
+    candidates = application.scripts if name == "__main__" else {name}
     if sources.keys().isdisjoint(candidates) or cls in update.retired:
         return None
     program = modules.program_of_class(cls)
     is_marked = "__program__" in vars(cls) or vars(cls).get("_is_protocol")
     if program is not None and not is_marked and name != "__main__":
         return None  # its import has not ended
+    if name != "__main__" and (verdict := is_copy(program, application)) is not None:
+        return str(name) if verdict else None
     files = {function.__code__.co_filename for function in own_functions(cls)} - {"<string>"}
     if program is not None and not files:
         script = program.script[0] if program.script else ""
@@ -56,7 +82,7 @@ def find_copies(application: Any, sources: dict[str, Any]) -> Private:
     def search() -> Private:
         found, bound = Private(), {}
         for cls in heap.subclasses([object]):
-            name = module_for(cls, sources, application.scripts)
+            name = module_for(cls, sources, application)
             if name is None or "<" in cls.__qualname__:
                 continue
             if cls is revision.member_at(application.modules.get(name), cls.__qualname__):
@@ -79,43 +105,76 @@ def old_nodes(names: dict[str, Any]) -> list[Any] | None:
     return source and File(*source).module_nodes
 
 
-def holds_state(value: Any) -> bool:
-    """Whether a program may have changed it, so that a new one would lose something."""
-    if not redefinition.is_data(value) or callable(value) or isinstance(
-            value, (ModuleType, tuple, frozenset, *snapshot.SCALARS)):
-        return False
-    if heap.container_type(type(value)) is not None:
-        items = value.values() if isinstance(value, dict) else value
-        return not any(isinstance(item, (type, FunctionType)) for item in items)
-    is_value = type(value).__hash__ not in (None, object.__hash__)
-    return not is_value and (snapshot.is_users(type(value)) or hasattr(value, "__next__")
-                             or type(value).__module__ == "queue")
-
-
 class Adoption:
-    def __init__(self, deployment: Any) -> None:
+    def __init__(self, deployment: Any, recovered: list[Any] | None = None) -> None:
         self.deployment, self.application = deployment, deployment.application
+        self.variables = Variables(deployment, recovered or [])
         self.old, self.new = Private(), Private()  # references to replace at the end
         self.seen: set[int] = set()  # the ids of globals whose variables have been taken
         self.kept: set[tuple[str, str]] = set()
 
-    def work(self, copies: Private) -> None:
+    def work(self, copies: Private, arrived: list[Any] | None = None) -> None:
+        """`arrived`: the programs of an import, which leaves all others alone."""
         groups: dict[int, Private] = {}
+        pairs = Private()
         for cls, name in copies:
             __import__(name)
             new = revision.member_at(sys.modules[name], cls.__qualname__)
             if isinstance(new, type) and new is not cls:
                 groups.setdefault(id(new), Private([new])).append(cls)
+                pairs.append(Private([cls, new, name]))
+        programs = {*(arrived or ()), *(modules.program_of_class(pair[0]) for pair in pairs)}
+        homes = [(vars(module), name) for program in filter(None, programs)
+                 for name, module in modules_of(program, self.application).items()]
+        self.note_variables(homes, pairs)
         for new, *_ in groups.values():
             self.adopt(new, Private(groups[id(new)][1:]))
-        for program in list(modules.all_programs):
-            for name, module in self.application.loaded().items():
-                other = program.modules.get(name, module)
-                if other is not module and modules.is_same_place(
-                        module.__file__, getattr(other, "__file__", None) or ""):
-                    self.replace(other, module)
-        for step in heap.plan_replacement(self.old, self.new):
-            self.deployment.swap(*step)
+        for names, name in homes:
+            self.take_variables(names, name)
+        for program in list(modules.all_programs) if arrived is None else arrived:
+            for name, module in modules_of(program, self.application).items():
+                if name in self.application.loaded():
+                    self.replace(module, self.application.modules[name])
+        self.variables.replace(self.old, self.new)
+        self.variables.decide()
+        self.check_left(homes)
+
+    def note_variables(self, homes: list[tuple[dict[str, Any], str]], pairs: Private) -> None:
+        for _, name in homes:
+            if name in self.application.sources:
+                __import__(name)
+        has_room = not heap.instances(
+            heap.subclasses(pair[1] for pair in pairs if not issubclass(pair[1], enum.Enum)))
+        classes: dict[int, Private] = {}  # by the id of their globals
+        starts, seen = list(homes), set[int]()
+        for old, new, name in pairs:
+            program = modules.program_of_class(old)
+            found = [function.__globals__ for function in own_functions(old)] or [
+                getattr(program and program.modules.get(old.__module__), "__dict__", {})]
+            classes.setdefault(id(found[0]), Private()).append(Private([old, new]))
+            starts += [(names, name) for names in found]
+        for start in starts:
+            for names, name in self.walk(*start, seen):
+                self.variables.note(names, name, classes.get(id(names), Private()), has_room)
+
+    def check_left(self, homes: list[tuple[dict[str, Any], str]]) -> None:
+        """Classes that the application lacks, and alarms for functions that it lacks."""
+        plan, titles = self.deployment.plan, {id(names): name for names, name in homes}
+        left = Private(cls for names, name in homes for cls in modules.classes_in(names, name)
+                       if modules.program_of_class(cls) is names["__program__"])
+        for cls in set(map(type, heap.instances(left))):
+            plan.lose(f"{cls.__module__}.{cls.__qualname__}", "has instances, but is not deployed",
+                      f"To keep them, deploy it, or `{cls.__name__} = NEW_NAME` in its module",
+                      "to leave them with their old code")
+        stranded = collections.defaultdict(list)
+        for alarm in imports.own_part("alarms").pending():
+            target = alarm.target
+            if type(target) is FunctionType and "<" not in target.__qualname__ and (
+                    title := titles.get(id(target.__globals__))):
+                stranded[f"{title}.{target.__qualname__}"].append(alarm)
+        for name, alarms in stranded.items():
+            plan.lose(name, "has pending alarms, but is not deployed", "To keep them, deploy it",
+                      "to cancel them", functools.partial(pending.cancel, alarms))
 
     def replace(self, old: object, new: object) -> None:
         """The first replacement of an object counts."""
@@ -178,10 +237,12 @@ class Adoption:
                 yield name
 
     def take_variables(self, old: dict[str, Any], module: str) -> None:
-        """Recurses once for each module that these globals lead to."""
-        if id(old) in self.seen or module not in self.deployment.fresh:
-            return
-        self.seen.add(id(old))
+        """Of these globals and of those that they lead to, if the application's are new."""
+        for names, name in self.walk(old, module, self.seen):
+            if name in self.deployment.fresh:
+                self.take(names, name)
+
+    def take(self, old: dict[str, Any], module: str) -> None:
         holder, file = self.application.modules[module], File(*self.application.sources[module])
         names, nodes = vars(holder), file.module_nodes
         assigned = file.globals_of_functions(nodes, "STORE_GLOBAL")
@@ -193,14 +254,27 @@ class Adoption:
             if name not in not_own and redefinition.has_identity(names[name]):
                 self.replace(names[name], old[name])
             names[name] = old[name]
-        for name, value in list(old.items()):
-            self.follow(value, names.get(name))
 
-    def follow(self, old: Any, new: Any) -> None:
-        if type(old) is type(new) is FunctionType and old is not new:
-            is_own = new.__globals__.get("__program__") is self.application
-            if is_own and old.__qualname__ == new.__qualname__:
-                self.replace(old, new)
-                self.take_variables(old.__globals__, new.__globals__["__name__"])
-        elif type(old) is type(new) is ModuleType and old is not new:
-            self.take_variables(vars(old), new.__name__)
+    def walk(self, old: dict[str, Any], module: str,
+             seen: set[int]) -> Iterator[tuple[dict[str, Any], str]]:
+        """Yields a copy's globals, and those that they lead to, each with the name of its module.
+        It notes the successors of their functions. Recurses once for each module."""
+        if id(old) in seen or old.get("__program__") is self.application:
+            return
+        seen.add(id(old))
+        yield old, module
+        names = getattr(self.application.modules.get(module), "__dict__", {})
+        for name, value in list(old.items()):
+            new: Any = names.get(name)
+            if value is new or type(value) is not type(new):
+                continue
+            home = new.__globals__ if type(new) is FunctionType else (
+                vars(new) if type(new) is ModuleType else {})
+            if home.get("__program__") is not self.application:
+                continue
+            if type(new) is ModuleType:
+                yield from self.walk(vars(value), new.__name__, seen)
+            elif value.__qualname__ in (new.__qualname__, name):
+                self.replace(value, new)
+                if value.__module__ in (new.__module__, "__main__"):
+                    yield from self.walk(value.__globals__, home["__name__"], seen)

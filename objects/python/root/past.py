@@ -25,7 +25,7 @@ import types
 import _world
 import eidolon
 
-from _sessions import arrival, folders, jobs, nodes, packing, tree, values
+from _sessions import arrival, folders, jobs, joining, nodes, packing, tree, values
 from _sessions import remote  # noqa: F401 (the command's scripts use it)
 from _sessions.nodes import NOTHING
 from _sessions.tree import Directory, root
@@ -256,6 +256,8 @@ class Coming:
         self.top = f"{aside}/{STAGED}"
         self.pieces = Pieces()
         self.arrived: list[Any] = []
+        self.discards: list[str] = []  # the command sets it
+        self.objects: list[Any] = []
         self.sessions = names_of_sessions()
         del self.sessions[__import__("eidolon").session()]
         print(digits_of(self.top[1:]), *self.sessions)
@@ -279,8 +281,10 @@ class Coming:
         """NOTHING: it is the file that stands aside."""
         made = values.read(io.BufferedReader(self.pieces), self.at_place, self.arrived)
         if not os.path.lexists(self.top):
+            self.objects = [made]
             return made
         objects, kinds = made
+        self.objects = [value for _, _, value in objects]
         for path, kind in kinds:
             os.setxattr(self.top + path, nodes.KIND, kind)
         for path, name, value in objects:
@@ -289,6 +293,7 @@ class Coming:
         return self.aside[STAGED] if is_folder else NOTHING
 
     def finish(self, digits: str) -> None:
+        joint = joining.Joining(self.arrived, self.discards)
         thing, names = self.make(), path_from(digits).split("/")
         folder = root
         if len(names) > 1 and nodes.is_of_system(names[0]) and names[0] not in root:
@@ -298,7 +303,7 @@ class Coming:
             folder = folder[names.pop(0)]
         if not is_free(folder, names[0]):
             raise FileExistsError("something else has that name")
-        _world.sheltered(self.name, folder, names, thing)
+        joint.commit(self.objects, lambda: _world.sheltered(self.name, folder, names, thing))
         for note in arrival.settle(self.arrived, False):
             print(note)
 

@@ -151,6 +151,31 @@ class Example(Case):
                                                 json.dumps({**STAY, "room": 2})))
             self.assertEqual((second["number"], second["price"]), (2, "80.00 EUR"))
 
+    @release
+    def test_a_recovered_hotel_continues_its_numbers_and_other_data_needs_a_discard(self):
+        def reserve(path, room):
+            return json.loads(cluster.command("call", path, "reserve",
+                                              json.dumps({**STAY, "room": room})))["number"]
+
+        cluster = self.cluster(nodes=1, system="small")
+        self.assertExit(self.deploy(cluster), OK)
+        reserve("/hotel", 1)
+        cluster.execute("import hotel; hotel.NIGHTS_MAX = 10")
+        file = self.project.with_name("hotel.objects")
+        cluster.command("object", "export", "/hotel", file)
+        cluster.command("history", "keep", "then")
+        cluster.execute("hotel.NIGHTS_MAX = 20")
+        reserve("/hotel", 2)
+        for words, path, name, number, limit in (
+                (["get", "/hotel", "--at", "then", "--to"], "/a", "NIGHTS_MAX", 3, 20),
+                (["object", "import", file], "/b", "deployed:hotel.NIGHTS_MAX", 4, 10)):
+            self.assertExit(cluster.try_command(*words, path), FAILED, "nothing was",
+                            "--discard hotel.NIGHTS_MAX", "--discard deployed:hotel.NIGHTS_MAX")
+            self.assertExit(cluster.try_command(*words, path, "--discard", name), OK,
+                            "Hotel: 1 taken over")
+            self.assertEqual((reserve(path, 2), int(cluster.execute("hotel.NIGHTS_MAX"))),
+                             (number, limit))
+
 
 class Client(threading.Thread):
     """Competes for the same nights as the others, and confirms two of three reservations."""

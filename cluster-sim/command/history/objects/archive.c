@@ -4,6 +4,7 @@
  * interprets the body. */
 #include <errno.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include "cluster-sim/command/base/replacement.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/input_limit.h"
+#include "cluster-sim/command/client/python_text.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/transfer.h"
 #include "cluster-sim/command/history/objects/pause.h"
@@ -216,7 +218,8 @@ static bool is_intact(const struct stretch *rest)
            memcmp(piece, digest, DIGEST_BYTES) == 0;
 }
 
-static enum outcome send_body(struct job *job, const struct stretch *rest)
+static enum outcome send_body(struct job *job, const struct stretch *rest,
+                              const struct arguments *arguments)
 {
     static char text[PIECE_BYTES / 3 * 4 + 1];
     struct script *script = &job->script;
@@ -230,7 +233,14 @@ static enum outcome send_body(struct job *job, const struct stretch *rest)
         sodium_bin2base64(text, sizeof text, piece, bytes, sodium_base64_VARIANT_ORIGINAL);
         TRY(script_run(script, cluster, "coming.take('%s')", text));
     }
-    TRY(script_run(script, cluster, "coming.finish()"));
+    char *discards = python_discards(arguments);
+    if (discards == NULL) {
+        return script_fail(script, strerror(ENOMEM));
+    }
+    script->shows_notes = true;
+    const enum outcome outcome = script_run(script, cluster, "coming.finish(%s)", discards);
+    free(discards);
+    TRY(outcome);
     printf("%s\n", script->last);
     return OUTCOME_OK;
 }
@@ -254,7 +264,8 @@ static enum outcome import_command(struct cluster *cluster, const struct argumen
     if (wrong == NULL && !is_intact(&rest)) {
         wrong = "it is truncated or damaged, so export it again";
     }
-    const enum outcome outcome = wrong == NULL ? send_body(&job, &rest) : fail_file(&job, wrong);
+    const enum outcome outcome =
+        wrong == NULL ? send_body(&job, &rest, arguments) : fail_file(&job, wrong);
     if (rest.file >= 0) {
         close(rest.file);
     }
@@ -278,11 +289,13 @@ const struct command cmd_object_export = {
 
 const struct command cmd_object_import = {
     .name = "object import",
-    .form = "DIR FILE PATH",
+    .form = "DIR FILE PATH [OPTIONS]",
     .summary = "add the objects of an exported file to the world",
     .details = "FILE is from `object export`; - is standard input. If a name is in use, nothing is "
                "imported. Importing runs code from the file as root in the world, so import only "
-               "files that you trust.",
+               "files that you trust. Objects of a deployed application take its code; if that "
+               "would lose data, the import is refused and names the loss.",
+    .options = {&discard_option},
     .example = "object import demo shop.objects /shop",
     .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = import_command,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import binascii
 import filecmp
+import functools
 import io
 import os
 import pickle
@@ -134,8 +135,11 @@ def write_archive(digits: str) -> None:
 # --- In the present
 
 
+REFUSED = "; nothing was imported"
+
+
 def refuse(why: str) -> NoReturn:
-    sys.exit(f"{printable(why)}; nothing was imported")
+    sys.exit(printable(why) + REFUSED)
 
 
 def is_same_file(one: str, other: str) -> bool:
@@ -269,17 +273,23 @@ class ArchiveImport:
             for token in set(values.classes) - known:
                 values.tokens.pop(values.classes.pop(token, object), None)
 
-    def finish(self) -> None:
+    def finish(self, discards: list[str]) -> None:
         file = io.BufferedReader(self.pieces)
         _, self.top, is_object = pickle.load(file)
         parent, name = os.path.split(self.target)
         if is_object and (not name or name in values.directory_at(parent)):
             refuse(f"{self.target or '/'} exists, so choose another path")
+        # An earlier Python keeps the objects' own copy of an application.
+        joint = hasattr(past, "joining") and past.joining.Joining(self.arrived, discards)
         files = self.read_files(file)
         objects = [(values.directory_at(parent), name, value) if is_object
                    else (self.directory_for(place), own_name, value)
                    for place, own_name, value in self.read_objects(file)]
-        past.folders.change(self.commit, objects)
+        commit = functools.partial(past.folders.change, self.commit, objects)
+        try:
+            joint.commit([value for _, _, value in objects], commit) if joint else commit()
+        except SystemExit as reason:
+            refuse(str(reason).removesuffix(REFUSED))
         for note in settle(self.arrived, False):
             print(note)
         print(f"imported {len(objects)} objects and {files} files at",

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/exec.h"
+#include "cluster-sim/command/client/python_text.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/status/status.h"
@@ -82,6 +83,7 @@ enum outcome script_run(struct script *script, const struct cluster *world, cons
     free(script->answer);
     script->answer = NULL;
     const enum outcome outcome = exec_ask(&request, &script->answer, &bytes);
+    python_show_notes(script->shows_notes ? script->answer : NULL);
     split_answer(script);
     return outcome == OUTCOME_OK || *script->last == 0 ? outcome
                                                        : script_fail(script, script->last);
