@@ -16,7 +16,7 @@ import time
 from typing import Any
 
 LEASE_S = 30  # for the command to take its snapshot; it may have been killed
-STALL_S = 2  # after which calls in progress may be waiting for a further one
+STUCK_S = 2  # after which calls in progress may be waiting for a further one
 LOOK_S, LEASE_LOOK_S = 0.01, 0.2
 UCRED_BYTES = 12
 NAMES_MAX = 5
@@ -69,7 +69,7 @@ class Pause:
         self.token, self.admitted, self.lets_resume = token, set[Any](), True
         self.is_held = False
         self.opened = time.monotonic()
-        self.deadline = self.opened + scheduler.limits.PAUSE_S + STALL_S + LEASE_S
+        self.deadline = self.opened + scheduler.limits.PAUSE_S + STUCK_S + LEASE_S
 
     def covers(self, call: Any) -> bool:
         return call not in self.admitted
@@ -101,7 +101,7 @@ class Pause:
             if not self.lets_resume:
                 self.admitted.clear()
                 return not calls_running() and not is_deploying()
-            is_stalled = not calls_running() and time.monotonic() > self.opened + STALL_S
+            is_stalled = not calls_running() and time.monotonic() > self.opened + STUCK_S
             self.opened = time.monotonic() if is_stalled else self.opened
             may_need = any(not call.is_running for call in scheduler.pool.started)
             self.admitted.update(call for call in scheduler.pool.waiting if may_need and (
@@ -126,7 +126,7 @@ def hold(token: int, is_forced: bool) -> None:
         world.sheltered(pause.begin)
         is_quiet = pause.wait(scheduler.limits.PAUSE_S, drains=True)
         if is_forced and not is_quiet:
-            pause.wait(STALL_S, drains=False)
+            pause.wait(STUCK_S, drains=False)
         busy = calls_in_progress() or calls_running()
         names = sorted({*map(name_of, busy), *["a deployment"] * is_deploying()})
         more = ", and more" * (len(names) > NAMES_MAX)
