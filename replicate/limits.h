@@ -89,7 +89,7 @@ enum {
     /* Pages that one instruction or call needs at once, page tables included; but ABI_CALL_RENEW. */
     ACCESS_PAGES_MAX = 32,
     /* The ABI's pages and rings, which always stay in memory. */
-    FIXED_PAGES = 264,
+    FIXED_PAGES = 272,
     /* With fewer frames a node takes no part. With so many it follows leaders that have no more. */
     POOL_FRAMES_MIN = FIXED_PAGES + 3 * ACCESS_PAGES_MAX,
     /* With so many, an epoch of DIRTY_PAGES_MAX and any call has room. */

@@ -12,6 +12,7 @@
 #define EIDOLON_OBJECT_LINKS_H
 
 #define RELAY_PROGRAM "/usr/lib/eidolon/relay"
+#define RELAY_STORE "/var/lib/eidolon/links" /* each grant is a file `grants/ID` there */
 #define RELAY_TOKEN_PREFIX "eidolon1-"
 
 enum {

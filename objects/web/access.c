@@ -67,6 +67,12 @@ void access_poll(void)
     STATE(access_issuer) = now;
 }
 
+void access_end_links(void)
+{
+    if (web != NULL)
+        memset(web->links, 0, sizeof web->links);
+}
+
 /* --- Links and keys --------------------------------------------------------------------------- */
 
 static void generate(char key[ACCESS_KEY_BYTES + 1])

@@ -37,6 +37,8 @@ bool access_is_known(struct http_text key, const char *scope);
 /* In each round of the scheduler: end all access if the cluster's keys require it. */
 void access_poll(void);
 bool access_poll_is_due(void);
+/* After a rewind, in which a link that was used since would be unused again. */
+void access_end_links(void);
 
 /* Is Host a loopback name, and does Origin, if present, match it? */
 bool access_is_local(const struct http_request *request);

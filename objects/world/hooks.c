@@ -11,6 +11,7 @@
 #include "objects/linux/namespaces/pid_namespace.h"
 #include "objects/linux/process/process.h"
 #include "objects/ssh/owner.h"
+#include "objects/world/access/record.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
@@ -22,7 +23,8 @@
 
 static int64_t get_identity(uint64_t address)
 {
-    struct world_identity identity = {.history = abi_info()->history};
+    struct world_identity identity = {.history =
+                                          abi_info()->history + access_record_grant_removals()};
     struct owner_keys keys;
     owner_read(&keys);
     memcpy(identity.cluster, keys.admins.identity, sizeof identity.cluster);
@@ -41,6 +43,10 @@ static bool answer_prctl(int option, const uint64_t arguments[4], int64_t *resul
     }
     if (option == SERVER_CONTROL) {
         *result = servers_answer(arguments[0], arguments[1]);
+        return true;
+    }
+    if (option == WITHDRAWALS_CONTROL) {
+        *result = access_record_answer(arguments[0], arguments[1], arguments[2]);
         return true;
     }
     if (option != PYTHON_CONTROL)

@@ -39,6 +39,7 @@
 #include "objects/session/viewers.h"
 #include "objects/ssh/port_ssh.h"
 #include "objects/web/port_web.h"
+#include "objects/world/access/record.h"
 #include "objects/world/boot/arrival.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
@@ -123,6 +124,7 @@ static uint64_t poll(uint64_t now_ns)
     load_poll(now_ns);
     live_update_poll();
     live_update_reply();
+    access_record_poll(now_ns);
     if (history_is_new()) {
         vdso_update();
         network_end_history();

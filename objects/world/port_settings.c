@@ -4,6 +4,7 @@
  * reboot (boot/boot.h). include/world/object_upgrade.h has three more. `set lend-always`: for
  * tests, sets kernel.sched_lend_always in a world without files. `set open-ports-next` applies an
  * uploaded list of open ports; `set open-ports` sends the one in effect, after `x 0`.
+ * `set withdrawals` likewise sends a struct withdrawals_report.
  *
  * The world says `p 1`, the version of this protocol, then `x 0`, or `r BYTES` with a reason. */
 #include "include/world/object_upgrade.h"
@@ -14,6 +15,7 @@
 #include "objects/linux/process/lending.h"
 #include "objects/network/firewall.h"
 #include "objects/session/port.h"
+#include "objects/world/access/record.h"
 #include "objects/world/boot/boot.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
@@ -44,7 +46,7 @@ static const char *apply(struct word word)
         loss_finish_upgrade();
         return NULL;
     }
-    if (word_is(word, "open-ports"))
+    if (word_is(word, "open-ports") || word_is(word, "withdrawals"))
         return NULL;
     if (word_is(word, "open-ports-next"))
         return open_ports_file_replace();
@@ -84,6 +86,10 @@ static void begin(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, "x 0\n", 4);
     if (refusal == NULL && word_is(word, "open-ports"))
         (void)connection_write_whole(connection, firewall_list(), sizeof *firewall_list());
+    if (refusal == NULL && word_is(word, "withdrawals")) {
+        const struct withdrawals_report report = access_record_report();
+        (void)connection_write_whole(connection, &report, sizeof report);
+    }
     connection_close(connection);
 }
 

@@ -7,7 +7,8 @@ linux_sources := $(sort $(wildcard objects/linux/*/*.c objects/world/*.[cS] obje
 
 # Sessions, ssh and the server for browsers.
 linux_session_sources := $(sort $(wildcard $(addsuffix /*.c,objects/session objects/ssh objects/web)))
-$(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/world/login/ssh_keys.c): \
+$(call objects_of,linux,$(linux_session_sources) objects/core/entropy.c objects/world/login/ssh_keys.c \
+	$(wildcard objects/world/access/*.c)): \
 	| $(sodium_world_include)/sodium/version.h
 linux_ssh_libraries := $(addprefix $(build)/world/,libvterm.a libhttp.a libhashes.a libkem.a libbearssl.a libsodium.a)
 own_flags_linux += -isystem objects/network/lwip -isystem $(sources_dir)/lwip/src/include \
@@ -20,7 +21,7 @@ $(eval $(call archive_rule,$(build)/linux/libworld.a,$(call objects_of,linux,$(l
 # Running worlds have 1 MiB for code. Code that is seldom hot is compiled for size.
 linux_cold_objects := $(call objects_of,linux,$(filter-out %/seccomp.c %/memory.c %/mount.c,$(wildcard \
 	$(patsubst %,objects/linux/%/*.c,cgroups ipc mounts namespaces procfs terminals tracing) \
-	$(patsubst %,objects/world/%/*.c,boot login port python run screen services tar) \
+	$(patsubst %,objects/world/%/*.c,access boot login port python run screen services tar) \
 	objects/session/*.c objects/ssh/*.c objects/web/*.c)))
 $(linux_cold_objects): private own_flags_linux += -Os
 $(linux_cold_objects): objects/world/world.mk

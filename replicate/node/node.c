@@ -483,7 +483,7 @@ void node_tick(struct node *node)
         !node->agreement.is_in_doubt && !node->agreement.gives_way &&
         world_is_settled(node->world) && node_features_allow_resume(node) &&
         node_soundness_allows_resume(node) && node_arp_is_claimed(node) &&
-        node_locks_allow_resume(node)) {
+        node_locks_allow_resume(node) && node_access_allows_resume(node)) {
         resume_world(node);
     }
     if (node_takes_part(node)) {

@@ -298,6 +298,7 @@ static void lost(void *context)
         step_down(node);
     }
     keeper_host_end(node);
+    node_access_end(node);
     node_move_lost(node);
 }
 

@@ -10,6 +10,7 @@
 #include "replicate/catchup/catchup.h"
 #include "replicate/limits.h"
 #include "replicate/node/disk/watch.h"
+#include "replicate/node/restore_points/access.h"
 #include "replicate/node/restore_points/keeper.h"
 #include "replicate/node/node.h"
 #include "replicate/node/node_agreement.h"
@@ -192,6 +193,7 @@ struct node {
     struct node_locks locks;
     struct node_paging paging;
     struct keeper keeper;
+    struct node_access access;
     struct repair repair;
     struct node_blocked blocked;
     struct move move;

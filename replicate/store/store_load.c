@@ -160,11 +160,15 @@ enum status store_moment_verify(struct store *store)
     return STATUS_CORRUPT;
 }
 
-enum status store_point_verify_page(struct store *store, uint32_t page)
+enum status store_point_read_page(struct store *store, uint32_t page, uint8_t *content)
 {
     struct page_sums sums;
     CHECK(store->phase == PHASE_LOADED);
-    const enum status status = pages_read(store, &store->work.tree, page, 0, store->scratch, &sums);
+    content = content != NULL ? content : store->scratch;
+    const enum status status = pages_read(store, &store->work.tree, page, 0, content, &sums);
+    if (status == STATUS_NOT_FOUND) {
+        memset(content, 0, STORE_BLOCK_BYTES);
+    }
     if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
         return STATUS_OK;
     }

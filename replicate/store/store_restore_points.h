@@ -67,8 +67,9 @@ void store_moment_pin(struct store *store);
 /* A bounded step of verifying the loaded image's pages that the checkpoint lacks, up to
  * MOMENTS_VERIFIED_MAX. OK: all verify. BUSY and CORRUPT: as store_moment_load. */
 MUST_CHECK enum status store_moment_verify(struct store *store);
-/* The same for one page and the map nodes above it, even if the checkpoint shares them. */
-MUST_CHECK enum status store_point_verify_page(struct store *store, uint32_t page);
+/* The same for one page and the map nodes above it, even if the checkpoint shares them.
+ * `content`, unless NULL, gets the page. */
+MUST_CHECK enum status store_point_read_page(struct store *store, uint32_t page, uint8_t *content);
 /* Rewind: begin a checkpoint of the loaded image, as `rewind` specifies, with the log position and
  * members of `place`. store_checkpoint_step continues it. No page is written.
  * BUSY: call again soon. NO_SPACE, IO_ERROR: as store_checkpoint_begin; the image is unloaded. */

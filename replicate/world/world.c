@@ -55,8 +55,9 @@ static enum status create_buffers(struct world *world)
     world->delta_buffer = reserve(machine, DELTA_BYTES_FOR(world->epoch_pages_max));
     world->part_buffer = reserve(machine, DELTA_PART_BYTES_MAX);
     world->queue = reserve(machine, WORLD_QUEUE_BYTES + ABI_FRAME_SLOT_BYTES);
+    world->access.copy = reserve(machine, sizeof *world->access.copy);
     if (world->delta_buffer == NULL || world->part_buffer == NULL || world->queue == NULL ||
-        world_parts_create(world) != STATUS_OK) {
+        world->access.copy == NULL || world_parts_create(world) != STATUS_OK) {
         return STATUS_NO_MEMORY;
     }
     return world_paging_create(world);
@@ -243,6 +244,7 @@ enum status world_reset(struct world *world, uint64_t epoch)
     }
     CHECK(world->flight_count == 0); /* it was asked for while the world was stopped and drained */
     world_cores_drop(world);
+    world_access_keep(world);
     image_clear(world->image);
     epoch_size_begin(world);
     gate_discard(world->gate);
@@ -334,8 +336,7 @@ static void begin_history(const struct world *world, struct abi_info *info)
     }
 }
 
-/* The rewind that made the last committed epoch; NULL: none did. */
-static const struct moment_rewind *last_rewind(const struct world *world)
+const struct moment_rewind *world_last_rewind(const struct world *world)
 {
     const struct moment_rewind *rewind =
         world->ops.moments != NULL ? &world->ops.moments(world->ops.context)->rewind : NULL;
@@ -345,14 +346,14 @@ static const struct moment_rewind *last_rewind(const struct world *world)
 /* A restore point from before a step back must not bring its date along. */
 static uint64_t recorded_wall_ns(const struct world *world)
 {
-    const struct moment_rewind *rewind = last_rewind(world);
+    const struct moment_rewind *rewind = world_last_rewind(world);
     return rewind != NULL ? rewind->wall_clock_ns : world->record.wall_clock_ns;
 }
 
 /* If the world has just gone back to a moment, it lives that time once more. */
 static void tell_rewind(struct world *world, struct abi_info *info)
 {
-    const struct moment_rewind *rewind = last_rewind(world);
+    const struct moment_rewind *rewind = world_last_rewind(world);
     if (rewind == NULL) {
         return;
     }
@@ -392,6 +393,7 @@ static void announce_resume(struct world *world, uint32_t kind)
     status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* nothing else is dirty: there is room */
     world_keys_write(world);
+    world_access_deliver(world);
     if (world->is_dry_run) {
         return;
     }

@@ -171,6 +171,7 @@ static void bear(struct world *world, uint32_t abi, uint64_t wall_ns)
     enum status status = world_write(world, ABI_INFO_ADDRESS, &info, sizeof info);
     CHECK(status == STATUS_OK); /* the reserve is there */
     world_keys_write(world);
+    world_access_deliver(world);
     machine_registers_init(world->registers, entry, info.stack_base + info.stack_bytes);
     world->freeze_asked = true;
     world->machine->world_address_hold(world->machine->context, true);

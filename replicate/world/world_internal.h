@@ -9,6 +9,7 @@
 #include "replicate/world/image/lookahead.h"
 #include "replicate/world/clock/shared_clock.h"
 #include "replicate/world/world.h"
+#include "replicate/world/world_access.h"
 #include "replicate/world/clock/world_clock.h"
 #include "replicate/world/world_cores.h"
 #include "replicate/world/world_keys.h"
@@ -45,6 +46,7 @@ struct world {
     const struct boot_ssh *ssh;      /* NULL: the cluster has none */
     const struct boot_network *network; /* the same */
     struct world_keys roster_keys;
+    struct world_access access;
     const struct seal_keys *keys;
     struct world_ops ops;
     struct image *image;
@@ -178,6 +180,9 @@ void world_try_birth(struct world *world);
 /* world.c: fill in what the world is told of its network; what it was told before stays
  * if this node knows nothing. */
 void world_tell_surroundings(const struct world *world, struct abi_info *info);
+
+/* world.c: the rewind that made the last committed epoch; NULL: none did. */
+const struct moment_rewind *world_last_rewind(const struct world *world);
 
 /* world.c: the part of world_apply_delta that changes pages, with its statuses. */
 MUST_CHECK enum status world_apply_items(struct world *world, const uint8_t *items, size_t bytes);

@@ -10,7 +10,7 @@
 #define PAGE_AT(address) ((uint32_t)(((address)-ABI_WORLD_BASE) / ABI_PAGE_BYTES))
 
 enum {
-    HEAD_PAGES = PAGE_AT(ABI_CONSOLE_ADDRESS + ABI_CONSOLE_BYTES),
+    HEAD_PAGES = PAGE_AT(ABI_CARRIED_ADDRESS + ABI_ACCESS_BYTES),
     RING_PAGES = ABI_FRAME_SLOTS * ABI_FRAME_SLOT_BYTES / ABI_PAGE_BYTES,
     FETCH_READS_MAX = STORE_READS_MAX / 4 * 3, /* the others are for misses */
     FETCH_POOL_SHARE = 32,                     /* one call asks for no more of the pool */

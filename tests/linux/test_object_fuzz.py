@@ -89,7 +89,7 @@ class Decoder(unittest.TestCase):
         choose, outcomes = random.Random(seed := seeds.seed()), set()
         for run in range(RUNS):
             if run % 20 == 0:
-                references.revoke(lambda reference: True)
+                references.release(list(references.table))
                 requests.turns.declared.clear()
                 if run % 80 >= 40:
                     requests.turns.declare(globals())

@@ -441,7 +441,7 @@ static enum outcome replace_world(struct reboot *reboot, bool at_once)
     return outcome == OUTCOME_OK ? carry_files(reboot) : outcome;
 }
 
-static enum outcome run(struct reboot reboot, bool at_once, bool *has_loss)
+static enum outcome run(struct reboot reboot, bool at_once, bool *has_loss, unsigned *undo_point)
 {
     struct cluster *cluster = reboot.cluster;
     TRY(nodes_await_leader(cluster, what, &status));
@@ -473,18 +473,20 @@ static enum outcome run(struct reboot reboot, bool at_once, bool *has_loss)
                  cluster->shown, reboot.marker.number);
     }
     *has_loss = reboot.has_loss;
+    *undo_point = undo;
     return outcome;
 }
 
 enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss)
 {
     what = "world reboot --cold";
-    return run((struct reboot){.cluster = cluster}, at_once, has_loss);
+    return run((struct reboot){.cluster = cluster}, at_once, has_loss, &(unsigned){0});
 }
 
 enum outcome cold_reboot_into_past(struct cluster *cluster, unsigned target,
-                                   const struct kept_paths *kept, bool *has_loss)
+                                   const struct kept_paths *kept, bool *has_loss, unsigned *undo)
 {
     what = KEPT_WHAT;
-    return run((struct reboot){.cluster = cluster, .target = target, .kept = kept}, true, has_loss);
+    return run((struct reboot){.cluster = cluster, .target = target, .kept = kept}, true, has_loss,
+               undo);
 }

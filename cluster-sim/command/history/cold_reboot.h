@@ -23,8 +23,9 @@
 MUST_CHECK enum outcome cold_reboot(struct cluster *cluster, bool at_once, bool *has_loss);
 
 /* The same without step 1, for `rewind --keep`: only the `kept` paths come from the old world, and
- * all other files and Python's objects from the restore point `target`. */
+ * all other files and Python's objects from the restore point `target`. *undo: the old world. */
 MUST_CHECK enum outcome cold_reboot_into_past(struct cluster *cluster, unsigned target,
-                                              const struct kept_paths *kept, bool *has_loss);
+                                              const struct kept_paths *kept, bool *has_loss,
+                                              unsigned *undo);
 
 #endif

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/resume/rewind_changes.h"
 #include "cluster-sim/command/resume/rewind_keep.h"
+#include "cluster-sim/command/resume/rewound_access.h"
 #include "cluster-sim/command/resume/world_code.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/files.h"
@@ -89,6 +90,7 @@ static enum outcome go_back(struct cluster *cluster, const struct restore_point 
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         report_memory(cluster);
         report_cold_marker(cluster, point);
+        rewound_access_name_logins(cluster, point->number, present);
     }
     TRY(world_code_check_rewound(cluster, point->number));
     if (cluster->world_program == BOOT_WORLD_LINUX && !was_asked && present != 0) {
@@ -134,11 +136,11 @@ const struct command cmd_rewind = {
     .summary = "roll the whole world back to a restore point",
     .details =
         "Files and running programs return to that state, and connections end. The present is kept "
-        "as a restore point first. Code of an earlier release gets a live update, except at "
-        "an upgrade's undo point. With --keep, which can be repeated, no program resumes: the "
-        "system boots with the files of then and these paths of now. If that is interrupted, run "
-        "it "
-        "again. For a single file use `get --at`. " HELP_RESTORE_POINT,
+        "as a restore point first, and withdrawn access stays withdrawn. Code of an earlier "
+        "release gets a live update, except at an upgrade's undo point. With --keep, which can be "
+        "repeated, no program resumes: the system boots with the files of then and these paths of "
+        "now. If that is interrupted, run it again. For a single file use "
+        "`get --at`. " HELP_RESTORE_POINT,
     .options = {&rewind_keep_option, &yes_option},
     .example = "rewind demo 10m",
     .with = rewind_command,

@@ -14,6 +14,7 @@
 #include "cluster-sim/command/nodes/cold_marker.h"
 #include "cluster-sim/command/nodes/roster/client.h"
 #include "cluster-sim/command/nodes/world_tree.h"
+#include "cluster-sim/command/resume/rewound_access.h"
 #include "cluster-sim/command/rootfs/kept_paths.h"
 #include "cluster-sim/command/rootfs/salvage.h"
 #include "cluster-sim/command/state/placement.h"
@@ -90,6 +91,7 @@ enum outcome rewind_keep(struct cluster *cluster, const struct arguments *argume
     char which[PAST_TEXT_BYTES];
     struct restore_point point;
     bool has_loss = false;
+    unsigned undo = 0;
     const char *path;
     for (unsigned at = 0; (path = arguments_repeated(arguments, &rewind_keep_option, at)) != NULL;
          at++) {
@@ -108,7 +110,9 @@ enum outcome rewind_keep(struct cluster *cluster, const struct arguments *argume
         TRY(ask_user(cluster, which, &kept));
     }
     progress("going back to %s", which);
-    TRY(cold_reboot_into_past(cluster, (unsigned)point.number, &kept, &has_loss));
+    TRY(cold_reboot_into_past(cluster, (unsigned)point.number, &kept, &has_loss, &undo));
+    TRY(rewound_access_report(cluster, &(bool){false}));
+    rewound_access_name_logins(cluster, 0, undo);
     const enum outcome outcome = relay_repeat_revocations(cluster);
     TRY(reboot_await(cluster, KEPT_WHAT, 0));
     return outcome == OUTCOME_OK && has_loss ? OUTCOME_DEGRADED : outcome;

@@ -8,6 +8,7 @@
 #include "cluster-sim/command/client/system.h"
 #include "cluster-sim/command/history/history.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/resume/rewound_access.h"
 #include "cluster-sim/command/rootfs/services.h"
 #include "cluster-sim/command/rootfs/tls_services.h"
 #include "cluster-sim/command/state/copied.h"
@@ -85,7 +86,10 @@ enum outcome world_code_check_rewound(const struct cluster *cluster, uint64_t nu
                  "needs an upgrade");
         return OUTCOME_OK;
     }
-    TRY(update(cluster, history_is_upgrade_undo(number) ? SYSTEM_OLDER : SYSTEM_PREVIOUS, true));
+    bool has_updated = false; /* then it still lacks the files that go with its new code */
+    const enum system_age from = history_is_upgrade_undo(number) ? SYSTEM_OLDER : SYSTEM_PREVIOUS;
+    TRY(rewound_access_report(cluster, &has_updated));
+    TRY(update(cluster, has_updated ? SYSTEM_CURRENT : from, true));
     tls_services_report(cluster);
     return OUTCOME_OK;
 }

@@ -4,6 +4,7 @@
  * its day. Code from before the previous release always gets the live update. The previous
  * release's stays where it is the way back: after `start`, and at an upgrade's own undo point.
  * A MicroPython world has no live update. All functions work in DIR, and report their failures.
+ * The kernel overrules that if access has changed since (rewound_access.h).
  * In a new history they also name the services that need a restart (rootfs/tls_services.h). */
 #ifndef EIDOLON_COMMAND_RESUME_WORLD_CODE_H
 #define EIDOLON_COMMAND_RESUME_WORLD_CODE_H

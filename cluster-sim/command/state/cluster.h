@@ -4,7 +4,7 @@
  *   DIR/roster             the newest committed roster that a command has seen (roster_file.h)
  *   DIR/lock               held by a command that starts or stops processes; it contains the path of DIR (origin.h)
  *   DIR/forwards           the forwards with a chosen local port, which outlive `stop`
- *   DIR/revoked-grants     what `rewind` revokes again (history/objects/relay.h)
+ *   DIR/revoked-grants     of earlier releases; only read (history/objects/relay.h)
  *   DIR/restored upgrade-points        whether the previous release's code stays (resume/world_code.h)
  *   DIR/repositories       where its incremental backups went (backup/known_repositories.h)
  *   DIR/network            forwards and cuts, so that a new background process takes over those of a dead one

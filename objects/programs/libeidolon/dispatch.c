@@ -144,7 +144,7 @@ static json_t *rpc_release(struct call *call)
     if (!call->caller->user->is_owner && call->caller->user != call->reference->user)
         return eidolon_fail(call->request.error, EIDOLON_DENIED,
                             "another user received this reference");
-    reference_release(call->reference);
+    reference_release(call->reference, call->caller->user);
     return json_null();
 }
 
@@ -345,6 +345,7 @@ enum dispatched dispatch_line(struct caller *caller, const char *line, size_t by
 {
     struct message message;
     enum dispatched outcome = DISPATCHED;
+    registry_catch_up();
     if (decode_simple_request(line, bytes, &message)) {
         outcome = answer(caller, &message, false, out);
         message_free(&message);

@@ -24,7 +24,8 @@ $(eval $(call archive_rule,$(build)/musl/libeidolon.a,$(call objects_of,musl,$(l
 # One object that exports only the public names. It is optimized as a whole, since calls are slow
 # under emulation.
 $(build)/libeidolon/lib/libeidolon.a: $(libeidolon_sources) $(wildcard objects/programs/libeidolon/*.h) \
-		include/world/object_servers.h objects/programs/libeidolon/libeidolon.mk \
+		include/world/object_servers.h include/world/withdrawals.h \
+		objects/programs/libeidolon/libeidolon.mk \
 		$(jansson_include)/jansson.h $(cpython_stamp) \
 		$(linux_include)/stamp
 	$(call say,CC,'objects/programs/libeidolon')

@@ -2,8 +2,10 @@
 
 #include <search.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
+#include "include/world/withdrawals.h"
 #include "objects/programs/libeidolon/decode.h"
 #include "objects/programs/libeidolon/error.h"
 #include "objects/programs/libeidolon/limits.h"
@@ -14,6 +16,14 @@ static struct user *users;
 static struct object *objects, *main_object;
 static void *objects_by_id, *references_by_token; /* tsearch(3) */
 static eidolon_id last_id;
+static int tested_mark;
+
+static size_t end_references(struct object *object);
+
+static int ask_withdrawals(unsigned long request, const char *token)
+{
+    return prctl(WITHDRAWALS_CONTROL, request, token, (unsigned long)tested_mark, 0ul);
+}
 
 /* --- Users --- */
 
@@ -111,7 +121,7 @@ bool eidolon_delete(eidolon_id object)
     if (found == NULL || object == EIDOLON_MAIN)
         return false;
     found->is_transient = true;
-    eidolon_revoke(object);
+    end_references(found);
     return true;
 }
 
@@ -119,7 +129,7 @@ void registry_clear(void)
 {
     while (objects != NULL) {
         objects->is_transient = true;
-        eidolon_revoke(objects->id);
+        end_references(objects);
     }
     main_object = NULL;
     last_id = 0;
@@ -196,6 +206,8 @@ static bool add_reference(const struct grant *grant, const char *token, struct e
         return false;
     if (tfind(token, &references_by_token, compare_tokens) != NULL)
         return FAIL(error, EIDOLON_FAILED, "two references have the same token");
+    if (references_by_token == NULL)
+        tested_mark = ask_withdrawals(WITHDRAWALS_MARK, NULL);
     struct user *user = user_get(grant->uid);
     if (user == NULL)
         return FAIL_MEMORY(error);
@@ -215,6 +227,7 @@ static bool add_reference(const struct grant *grant, const char *token, struct e
     made->object = grant->object;
     made->parent = grant->parent;
     made->is_limited = grant->names != NULL || (grant->parent != NULL && grant->parent->is_limited);
+    made->is_returned = grant->is_returned;
     made->names_bytes = bytes;
     memcpy(made->names, names, bytes);
     struct reference **list = grant->is_returned ? &made->object->returned : &made->object->granted;
@@ -252,6 +265,7 @@ json_t *reference_grant(struct object *object, struct reference *parent, uid_t u
 
 json_t *eidolon_grant(eidolon_id object, const char *const *names, struct eidolon_error *error)
 {
+    registry_catch_up();
     json_t *array = json_array(), *result = NULL;
     bool ok = array != NULL;
     for (size_t at = 0; ok && names != NULL && names[at] != NULL; at++)
@@ -306,11 +320,38 @@ static size_t free_tree(struct reference *top)
     return count;
 }
 
-void reference_release(struct reference *reference)
+void reference_release(struct reference *reference, const struct user *user)
 {
     struct object *object = reference->object;
+    if (!reference->is_returned || user != reference->user)
+        (void)ask_withdrawals(WITHDRAWALS_ADD, reference->token);
     free_tree(reference);
     collect(object);
+}
+
+static size_t end_references(struct object *object)
+{
+    size_t count = 0;
+    while (object->returned != NULL)
+        count += free_tree(object->returned);
+    while (object->granted != NULL)
+        count += free_tree(object->granted);
+    collect(object);
+    return count;
+}
+
+/* The next one that was not granted through `at`. */
+static struct reference *next_beside(const struct reference *at)
+{
+    while (at->next == NULL && at->parent != NULL)
+        at = at->parent;
+    return at->next;
+}
+
+/* Parents come before their children. */
+static struct reference *next_in_preorder(const struct reference *at)
+{
+    return at->children != NULL ? at->children : next_beside(at);
 }
 
 size_t eidolon_revoke(eidolon_id object)
@@ -318,13 +359,40 @@ size_t eidolon_revoke(eidolon_id object)
     struct object *found = object_find(object);
     if (found == NULL)
         return 0;
-    size_t count = 0;
-    while (found->returned != NULL)
-        count += free_tree(found->returned);
-    while (found->granted != NULL)
-        count += free_tree(found->granted);
-    collect(found);
-    return count;
+    for (const struct reference *at = found->returned; at != NULL; at = at->next)
+        (void)ask_withdrawals(WITHDRAWALS_ADD, at->token);
+    for (const struct reference *at = found->granted; at != NULL; at = at->next)
+        (void)ask_withdrawals(WITHDRAWALS_ADD, at->token);
+    return end_references(found);
+}
+
+static void end_withdrawn(struct reference *first)
+{
+    for (struct reference *at = first, *next; at != NULL; at = next) {
+        const bool must_end = ask_withdrawals(WITHDRAWALS_TEST, at->token) == 1;
+        next = must_end ? next_beside(at) : next_in_preorder(at);
+        if (must_end)
+            free_tree(at);
+    }
+}
+
+static void end_all_withdrawn(void)
+{
+    for (struct object *object = objects, *next; object != NULL; object = next) {
+        next = object->next;
+        end_withdrawn(object->returned);
+        end_withdrawn(object->granted);
+        collect(object);
+    }
+}
+
+void registry_catch_up(void)
+{
+    const int mark = references_by_token == NULL ? -1 : ask_withdrawals(WITHDRAWALS_MARK, NULL);
+    if (mark >= 0 && mark != tested_mark) {
+        end_all_withdrawn();
+        tested_mark = mark;
+    }
 }
 
 /* --- Handover --- */
@@ -341,16 +409,6 @@ static json_t *export_names(const struct reference *reference)
     return names;
 }
 
-/* Parents come before their children. */
-static const struct reference *next_in_preorder(const struct reference *at)
-{
-    if (at->children != NULL)
-        return at->children;
-    while (at->next == NULL && at->parent != NULL)
-        at = at->parent;
-    return at->next;
-}
-
 static bool export_references(const struct reference *first, bool are_returned, json_t *rows)
 {
     for (const struct reference *at = first; at != NULL; at = next_in_preorder(at)) {
@@ -365,6 +423,7 @@ static bool export_references(const struct reference *first, bool are_returned, 
 
 json_t *registry_export(void)
 {
+    registry_catch_up();
     json_t *all = json_pack("{sO ss sI s[] s[]}", "state", main_object->state, "class",
                             main_object->type->name, "last_id", last_id, "objects", "references");
     json_t *rows = json_object_get(all, "objects"),
@@ -450,5 +509,7 @@ bool registry_import(json_t *handover, const struct eidolon_server *server, bool
         ok = import_object(json_array_get(rows, at), server, upgrades, error);
     for (size_t at = 0; ok && at < json_array_size(references); at++)
         ok = import_reference(json_array_get(references, at), error);
+    if (ok)
+        end_all_withdrawn(); /* since they were saved */
     return ok;
 }

@@ -31,6 +31,7 @@ struct reference {
     struct reference *parent, *children;
     struct reference *next, **link;
     bool is_limited;
+    bool is_returned; /* false: it is a grant */
     size_t names_bytes;
     char names[]; /* each with its terminator */
 };
@@ -52,8 +53,12 @@ bool reference_permits(const struct reference *reference, const char *name);
 json_t *reference_grant(struct object *object, struct reference *parent, uid_t uid, json_t *names,
                         struct eidolon_error *error);
 
-/* Ends it, and those granted through it. */
-void reference_release(struct reference *reference);
+/* Ends it, and those granted through it. Unless `user` only gives up a reference that was returned
+ * to it, no rewind brings it back. */
+void reference_release(struct reference *reference, const struct user *user);
+
+/* Ends the references that a rewind has brought back (include/world/withdrawals.h). */
+void registry_catch_up(void);
 
 /* The result of rpc.handover, without `server`. NULL if memory is short. */
 json_t *registry_export(void);

@@ -11,7 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define STORE "/var/lib/eidolon/links"
+#include "include/world/object_links.h"
+
+#define STORE RELAY_STORE
 
 /* Reads the world's identity. False: the Linux layer is too old. */
 bool store_init(void);

@@ -117,6 +117,8 @@ def recover(number: int) -> None:
 def saved_references() -> object:
     """For a pickle that also holds the objects. None: there are none."""
     references = imports.shared.get("_rpc.references")
+    if references and references.table:
+        references.catch_up()
     return references and list(references.table.values()) or None
 
 

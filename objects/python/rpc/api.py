@@ -76,11 +76,15 @@ def revoke(target: Any = None, *, user: int | None = None) -> None:
     if type(target) is str:
         target = connect(target)
     if user is not None:
-        references.revoke(lambda reference: reference.user == user)
+        references.revoke(references.tokens_of(lambda reference: reference.user == user))
     elif type(target) is not client.Proxy:
-        references.revoke(lambda reference: reference.target is target)
-    elif not references.release([target._address]):
-        client.call(target, "rpc.revoke" if client.is_path(target._address) else "rpc.release", [])
+        references.revoke(references.tokens_of(lambda reference: reference.target is target))
+    elif client.is_path(target._address):
+        client.call(target, "rpc.revoke", [])
+    else:
+        if target._address not in references.table:
+            client.call(target, "rpc.release", [])
+        references.revoke([target._address])
 
 
 class Names:

@@ -149,7 +149,7 @@ def user_of(address: str) -> int:
 def of_token(token: str, sender: int, grant: str, for_users_code: bool = True) -> object:
     """This process's own object comes back as itself, unless that would bypass an access rule:
     for a grant, or where a stranger has a library read the object or a Directory."""
-    reference = references.table.get(token)
+    reference = references.lookup(token)
     if reference is not None and not reference.is_grant and (limits.is_owner(sender) or (
             for_users_code and type(access.interface_of(reference.target)) is access.Interface)):
         return reference.target
@@ -190,7 +190,7 @@ def check_lasting(value: Any, proxy: Proxy) -> None:
 
 def as_argument(value: object, proxy: Proxy, takes_records: bool | None) -> dict[str, str]:
     """A callback gets no more of an object than the grant through which it was registered."""
-    grant = references.table.get(proxy._grant)
+    grant = references.lookup(proxy._grant)
     if grant is not None and grant.target is value:
         return {"$ref": grant.token}
     if grant is None and proxy._grant:

@@ -35,6 +35,7 @@ by_holder: dict[tuple[int, int], Reference] = {}  # by user and id() of the obje
 children: dict[str, set[str]] = {}
 counts: collections.Counter[int] = collections.Counter()
 server_names: list[str] = []  # more than one after `restore`
+tested_mark = 0  # of _rpc.withdrawals, when the table was last tested
 served: dict[str, object] = {}  # by path: the objects of `eidolon.serve`
 
 
@@ -66,6 +67,22 @@ def server_name() -> str:
     return server_names[0]
 
 
+def catch_up() -> None:
+    """Ends the references that a rewind has brought back. Call it before the table is used."""
+    global tested_mark
+    from _rpc import withdrawals  # a process without references does not load ctypes
+
+    if (mark := withdrawals.mark()) != tested_mark:
+        release(token for token in list(table) if withdrawals.must_end(token, tested_mark))
+        tested_mark = mark
+
+
+def lookup(token: str) -> Reference | None:
+    if token in table:
+        catch_up()
+    return table.get(token)
+
+
 def add(reference: Reference) -> Reference:
     limit = limits.quota_of(reference.user).references
     if counts[reference.user] >= limit:
@@ -84,13 +101,14 @@ def add(reference: Reference) -> Reference:
 
 
 def find(token: str) -> Reference:
-    reference = table.get(token)
+    reference = lookup(token)
     if reference is None:
         raise errors.Refusal(errors.GONE, "the reference is unknown, or has been revoked")
     return reference
 
 
 def shared(target: object, user: int) -> Reference:
+    catch_up()
     with lock:
         return by_holder.get((user, id(target))) or add(Reference(target, user))
 
@@ -107,6 +125,7 @@ def grant(target: object, user: int, names: object, parent: Reference | None = N
             raise errors.Refusal(errors.LIMIT, f"the names exceed {limits.NAMES_BYTES} bytes")
         if parent and not all(map(parent.permits, names)):
             raise errors.Refusal(errors.DENIED, "a grant cannot permit more than its reference")
+    catch_up()
     with lock:
         through = find(parent.token).token if parent else ""
         return add(Reference(target, user, True, permitted, through))
@@ -129,14 +148,27 @@ def release(tokens: Iterable[str]) -> int:
     return len(ended)
 
 
-def revoke(matches: Callable[[Reference], bool]) -> int:
-    return release(reference.token for reference in list(table.values()) if matches(reference))
+def tokens_of(matches: Callable[[Reference], bool]) -> list[str]:
+    return [reference.token for reference in list(table.values()) if matches(reference)]
+
+
+def revoke(tokens: list[str]) -> int:
+    """As `release`, and no rewind brings them back."""
+    from _rpc import withdrawals
+
+    for token in tokens:
+        withdrawals.add(token)
+    return release(tokens)
 
 
 def restore(saved: Iterable[Reference]) -> None:
-    """Takes over the references of a process that has ended."""
+    """Takes over the references of a process that has ended, except those revoked since."""
+    from _rpc import withdrawals
+
+    catch_up()
     with lock:
-        for reference in saved:
+        for reference in (saved := list(saved)):
             if reference.token not in table and reference.target is not None:
                 listen(server_of(reference.token))
                 add(reference)
+        release(one.token for one in saved if withdrawals.must_end(one.token, tested_mark))

@@ -284,10 +284,13 @@ class Request:
             raise Refusal(errors.DENIED, "rpc.release needs a reference, not a name")
         if self.caller.user != self.reference.user and not limits.is_owner(self.caller.user):
             raise Refusal(errors.DENIED, "another user has received this reference")
-        references.release([self.reference.token])
+        if self.reference.is_grant or self.caller.user != self.reference.user:
+            references.revoke([self.reference.token])
+        else:  # no withdrawal: after a rewind its holder may be using it again
+            references.release([self.reference.token])
 
     def rpc_revoke(self) -> int:
-        return references.revoke(lambda reference: reference.target is self.target)
+        return references.revoke(references.tokens_of(lambda one: one.target is self.target))
 
     def rpc_handover(self) -> None:
         self.message["id"] = self.caller.hand_over(self.message.get("id"))

@@ -32,7 +32,7 @@ class Service:
         return self.target
 
     def end(self) -> None:
-        references.revoke(lambda reference: reference.target is self.target)
+        references.release(references.tokens_of(lambda reference: reference.target is self.target))
         self.ended.set()
 
     def connections(self) -> list[server.Connection]:

@@ -19,11 +19,12 @@
 #include "objects/ssh/authorized.h"
 #include "objects/ssh/authorized_line.h"
 #include "objects/ssh/owner.h"
+#include "objects/world/access/passes.h"
+#include "objects/world/access/record.h"
 #include "objects/world/login/ssh_handlers.h"
 #include "objects/world/run/text_file.h"
 #include "objects/world/run/users.h"
 
-#define WORLD_KEYS "/ssh/authorized_keys"
 #define USER_KEYS "/.ssh/authorized_keys"
 
 /* A key that is looked for. */
@@ -138,7 +139,7 @@ bool authorized_key(const char *login, const uint8_t *key_blob, size_t key_bytes
         search->key_bytes = key_bytes;
         (void)sodium_bin2base64(search->text, sizeof search->text, key_blob, key_bytes,
                                 sodium_base64_VARIANT_ORIGINAL);
-        opens = has_key(search, WORLD_KEYS, 0, "/", NULL);
+        opens = access_record_is_applied() && has_key(search, WORLD_KEYS, 0, "/", NULL);
         bool is_users = !opens && has_shell && user_has_key(search, &user, grant);
         if (is_users && !is_user)
             (void)snprintf(why_not, sizeof why_not,

@@ -3,9 +3,18 @@
 #include <linux/stat.h>
 
 #include "objects/core/console.h"
+#include "objects/core/state.h"
 #include "objects/linux/files/tree.h"
 #include "objects/network/firewall.h"
 #include "objects/world/services/own_text.h"
+
+STATE_VARIABLE(bool, open_ports_file_is_stale); /* it lacks the list in effect */
+
+static void write_list(void)
+{
+    STATE(open_ports_file_is_stale) = tree_make(OPEN_PORTS_FILE, S_IFREG | 0644, firewall_list(),
+                                                sizeof(struct open_ports)) == NULL;
+}
 
 static bool read_list(const struct inode *inode, struct open_ports *list)
 {
@@ -16,6 +25,10 @@ static bool read_list(const struct inode *inode, struct open_ports *list)
 void open_ports_file_load(void)
 {
     struct open_ports list;
+    if (STATE(open_ports_file_is_stale)) {
+        write_list();
+        return;
+    }
     const struct inode *inode = own_inode(OPEN_PORTS_FILE, false);
     if (!read_list(inode, &list)) {
         list = (struct open_ports){.magic = OPEN_PORTS_MAGIC, .is_filtering = inode != NULL};
@@ -38,5 +51,14 @@ const char *open_ports_file_replace(void)
     if (tree_move(&next, &file) != 0)
         return "the world is full; delete some files";
     firewall_set_list(&list);
+    STATE(open_ports_file_is_stale) = false;
     return NULL;
+}
+
+void open_ports_file_adopt(const struct open_ports *list, bool has_files)
+{
+    firewall_set_list(list);
+    STATE(open_ports_file_is_stale) = true;
+    if (has_files)
+        write_list();
 }

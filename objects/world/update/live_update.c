@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi/access.h"
 #include "include/abi/elf.h"
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
@@ -23,18 +24,16 @@
 #include "objects/network/network.h"
 
 #define ELF_PROGRAMS_MAX 16
-#define FORM_SHIFT 48 /* in a release */
 #define REASON_BYTES 120
 #define OTHER_FORM "its state has another form"
 #define NO_MEMORY "there is no memory for it"
-#define CODE_MAGIC 0x58554e494c444945ull /* "EIDLINUX" */
 
 int64_t live_update_exchange(uint64_t buffer);
 void live_update_take_over(uint64_t buffer);
 
 /* What other code has to know of this one. It stands first of all, at ABI_IMAGE_BASE. */
 struct code_facts {
-    uint64_t magic;        /* CODE_MAGIC: it is a world of Linux programs */
+    uint64_t magic;        /* ABI_CODE_MAGIC: it is a world of Linux programs */
     uint64_t state_digest; /* the form of the state (state_form) */
     uint64_t release;      /* larger for later ones: its form's count, then its number */
 };
@@ -44,13 +43,13 @@ extern const struct code_facts live_update_code;
 
 KEPT(000)
 const struct code_facts live_update_code = {
-    .magic = CODE_MAGIC,
+    .magic = ABI_CODE_MAGIC,
     .state_digest = (uint64_t)&STATE_DIGEST,
     .release = (uint64_t)&STATE_FORM +
                ((uint64_t)RELEASE_MAJOR << 32 | RELEASE_MINOR << 16 | RELEASE_PATCH),
 };
 
-static bool is_asked;
+static bool is_asked; /* at ABI_UPDATE_REQUEST_ADDRESS */
 static enum live_update_result last_result;
 static char reason[REASON_BYTES];
 
@@ -59,7 +58,7 @@ extern const struct state_conversion state_conversions[], state_conversions_end[
 
 static unsigned form_of(const struct code_facts *code)
 {
-    return (unsigned)(code->release >> FORM_SHIFT);
+    return (unsigned)(code->release >> ABI_CODE_FORM_SHIFT);
 }
 
 /* Makes the state that `former` has left fit this code. False: there is no memory. */
@@ -196,7 +195,7 @@ void live_update_poll(void)
         return;
     }
     if (!read_image(image, image + ABI_CODE_BYTES) ||
-        ((const struct code_facts *)image)->magic != CODE_MAGIC)
+        ((const struct code_facts *)image)->magic != ABI_CODE_MAGIC)
         end_with(LIVE_UPDATE_REFUSED,
                  "the host's release has no code for a world of Linux programs");
     else if (memcmp(image, (const void *)ABI_IMAGE_BASE, ABI_CODE_BYTES) == 0)

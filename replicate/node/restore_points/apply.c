@@ -167,6 +167,9 @@ static enum status go_back(struct node *node, const struct checkpoint *place)
     }
     keeper_host_end(node);
     world_step_down(node->world);
+    if (!node->blocked.skips) {
+        world_access_keep(node->world);
+    }
     node_begin_filling(node);
     return STATUS_OK;
 }
@@ -282,7 +285,7 @@ uint64_t keeper_deadline_ns(const struct node *node)
     const uint64_t upkeep_ns = store_upkeep_deadline_ns(node->store);
     const uint64_t discard_ns = discard_deadline_ns(node);
     const uint64_t store_ns = upkeep_ns < discard_ns ? upkeep_ns : discard_ns;
-    if (node->keeper.request.kind == REQUEST_NONE) {
+    if (node->keeper.request.kind == REQUEST_NONE && node->access.epoch == 0) {
         return store_ns;
     }
     uint64_t retry_ns = node_now_ns(node) + MOMENTS_RETRY_US * 1000ull;

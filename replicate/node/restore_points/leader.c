@@ -262,7 +262,7 @@ static void check_step(struct node *node)
         status = store_moment_verify(node->store);
     }
     if (status == STATUS_OK && node->blocked.skips) {
-        status = store_point_verify_page(node->store, node->blocked.page);
+        status = store_point_read_page(node->store, node->blocked.page, NULL);
     }
     if (status == STATUS_OK) {
         store_moment_unload(node->store, &keeper->request);

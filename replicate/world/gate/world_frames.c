@@ -68,7 +68,7 @@ static bool put_frame(struct world *world, const struct queued_frame *frame)
 
 void world_deliver_frames(struct world *world)
 {
-    if (!world_keys_deliver(world)) {
+    if (!world_keys_deliver(world) || !world_access_admits_frames(world)) {
         return;
     }
     if (world->queue_bytes > 0) {

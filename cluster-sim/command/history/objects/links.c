@@ -187,9 +187,7 @@ static enum outcome revoke_command(struct cluster *cluster, const struct argumen
 {
     const char *id = arguments_word(arguments, 1);
     json_t *revoked = NULL;
-    enum outcome recorded = OUTCOME_OK;
     if (is_hex(id, RELAY_ID_DIGITS)) {
-        recorded = relay_record_revocation(cluster, id); /* first, in case of an interruption */
         TRY(relay_ask(cluster, arguments->command->name, "revoke", json_pack("{s[s]}", "ids", id),
                       &revoked));
     }
@@ -198,10 +196,7 @@ static enum outcome revoke_command(struct cluster *cluster, const struct argumen
                             "no grant has that ID; to list them: %s object links %s",
                             command_name(), cluster->shown);
     }
-    return recorded == OUTCOME_OK
-               ? OUTCOME_OK
-               : outcome_fail(OUTCOME_FAILED,
-                              "the grant is revoked, but a rewind would bring it back");
+    return OUTCOME_OK;
 }
 
 /* --- Links --- */

@@ -28,7 +28,7 @@ enum {
     RPC_GONE = -32002,
 };
 
-static char revocations[(REVOCATIONS_MAX + 1) * REVOCATION_BYTES + 1];
+static char revocations[REVOCATIONS_MAX * REVOCATION_BYTES + 1];
 
 enum outcome relay_install(const struct cluster *cluster, const char *what)
 {
@@ -93,34 +93,16 @@ enum outcome relay_ask(const struct cluster *cluster, const char *what, const ch
         member_number(error, "code") == RPC_GONE ? OUTCOME_NOT_FOUND : OUTCOME_FAILED, "%s", line);
 }
 
-/* Leaves room for one more line. */
 static enum outcome read_revocations(const struct cluster *cluster, size_t *bytes)
 {
     *bytes = 0;
-    const int error =
-        file_read(REVOKED_GRANTS_FILE, revocations, sizeof revocations - REVOCATION_BYTES, bytes);
+    const int error = file_read(REVOKED_GRANTS_FILE, revocations, sizeof revocations, bytes);
     if (error == ENOENT || (error == 0 && *bytes % REVOCATION_BYTES == 0)) {
         return OUTCOME_OK;
     }
     return outcome_fail(OUTCOME_FAILED, "cannot read %s/" REVOKED_GRANTS_FILE ": %s",
                         cluster->shown,
                         error == 0 ? "each line must be a grant's ID" : strerror(error));
-}
-
-enum outcome relay_record_revocation(struct cluster *cluster, const char *id)
-{
-    size_t bytes;
-    TRY(cluster_lock(cluster));
-    enum outcome outcome = read_revocations(cluster, &bytes);
-    if (outcome == OUTCOME_OK && memmem(revocations, bytes, id, RELAY_ID_DIGITS) == NULL) {
-        const size_t dropped = bytes / REVOCATION_BYTES == REVOCATIONS_MAX ? REVOCATION_BYTES : 0;
-        (void)snprintf(revocations + bytes, REVOCATION_BYTES + 1, "%s\n", id);
-        const int error = file_write(REVOKED_GRANTS_FILE, revocations + dropped,
-                                     bytes + REVOCATION_BYTES - dropped);
-        outcome = error == 0 ? OUTCOME_OK : files_fail_write(cluster, REVOKED_GRANTS_FILE, error);
-    }
-    cluster_unlock(cluster);
-    return outcome;
 }
 
 enum outcome relay_repeat_revocations(const struct cluster *cluster)

@@ -15,9 +15,8 @@ MUST_CHECK enum outcome relay_install(const struct cluster *cluster, const char 
 MUST_CHECK enum outcome relay_ask(const struct cluster *cluster, const char *what,
                                   const char *method, json_t *params, json_t **result);
 
-/* A rewind brings revoked grants back. So the cluster's directory lists them, and `rewind` revokes
- * them again. */
-MUST_CHECK enum outcome relay_record_revocation(struct cluster *cluster, const char *id);
+/* Revokes the grants of DIR/revoked-grants, which earlier commands wrote. A world needs that only
+ * after a rewind from code that kept no access record (objects/world/access/record.h). */
 MUST_CHECK enum outcome relay_repeat_revocations(const struct cluster *cluster);
 
 #endif
