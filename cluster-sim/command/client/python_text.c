@@ -7,7 +7,7 @@
 
 const struct command_option discard_option = {
     "--discard", "NAME", .list = OPTION_REPEATED,
-    .help = "accept the loss that a refusal has named; can be repeated"};
+    .help = "accept the loss that a refusal has named; can be repeated", .fallback = "none"};
 
 void python_write_literal(FILE *source, const char *text)
 {
