@@ -89,7 +89,7 @@ static char **read_lines(struct stored_tree *tree, const char *path)
 {
     struct stored_inode file;
     if (stored_tree_find(tree, path, true, &file) != STATUS_OK || !S_ISREG(file.mode)) {
-        return g_new0(char *, 1);
+        return g_strsplit("", "\n", -1);
     }
     const uint64_t bytes = MIN(file.bytes, TEXT_BYTES_MAX), pages = bytes / STORED_PAGE_BYTES + 1;
     g_autofree char *content = g_malloc0(pages * STORED_PAGE_BYTES);

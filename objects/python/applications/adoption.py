@@ -124,7 +124,7 @@ class Adoption:
                 groups.setdefault(id(new), Private([new])).append(cls)
                 pairs.append(Private([cls, new, name]))
         programs = {*(arrived or ()), *(modules.program_of_class(pair[0]) for pair in pairs)}
-        homes = [(vars(module), name) for program in filter(None, programs)
+        homes = [(vars(module), name) for program in programs if program
                  for name, module in modules_of(program, self.application).items()]
         self.note_variables(homes, pairs)
         for new, *_ in groups.values():

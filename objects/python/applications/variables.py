@@ -43,7 +43,7 @@ def counter_in(value: Any) -> tuple[Any, int, int] | None:
     """An `itertools.count` or its `__next__`: the counter, its next number, and its step."""
     counter: Any = value.__self__ if type(value) is MethodWrapperType else value
     numbers = (*counter.__reduce__()[1], 1)[:2] if type(counter) is itertools.count else ()
-    return (counter, *numbers) if set(map(type, numbers)) == {int} else None
+    return (counter, numbers[0], numbers[1]) if set(map(type, numbers)) == {int} else None
 
 
 class Variables:

@@ -103,7 +103,7 @@ static void observe_passes(struct access_keeper *keeper, bool always)
 /* The undo point of the live update that has just brought this code. */
 static uint32_t last_upgrade_point(void)
 {
-    struct abi_moment point;
+    struct abi_moment point = {0};
     uint32_t number = 0;
     for (uint64_t at = 0; abi_call(ABI_CALL_MOMENT, (uint64_t)&point, sizeof point, at) == 0; at++)
         number = strcmp(point.kind, "upgrade") == 0 ? (uint32_t)point.number : number;
