@@ -90,8 +90,8 @@ def is_lacking(obj: object, name: str) -> bool:
 
 
 def is_data(value: Any, default: object) -> bool:
-    is_empty = heap.container_type(type(value)) is not None and not value
-    return not (value is MISSING or value is None or is_empty or classes.is_equal(value, default)
+    return not (value is MISSING or value is None or contents.is_empty(value)
+                or classes.is_equal(value, default)
                 or type(value).__module__ in contents.TOOL_MODULES)
 
 

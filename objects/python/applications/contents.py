@@ -50,6 +50,10 @@ def is_fixed(cls: type) -> bool:
         cls.__hash__ not in (None, object.__hash__))
 
 
+def is_empty(value: Any) -> bool:
+    return heap.container_type(type(value)) is not None and not value
+
+
 def parts_of(value: Any, count_max: int) -> list[Any] | None:
     """What it holds. None: that is unknown, or more than `count_max`."""
     cls = type(value)

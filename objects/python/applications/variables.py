@@ -14,7 +14,7 @@ import itertools
 from types import FunctionType, MethodWrapperType, ModuleType
 from typing import Any
 
-from _sessions import contents, heap, modules, redefinition, snapshot, state
+from _sessions import contents, heap, modules, redefinition, state
 from _sessions.classes import assigned_names
 from _sessions.heap import Private
 from _sessions.statements import File
@@ -25,18 +25,14 @@ DEPLOYED = "deployed:"
 def holds_state(value: Any) -> bool:
     """Whether a program may have changed it, so that a new one would lose something."""
     if not redefinition.is_data(value) or callable(value) or isinstance(
-            value, (ModuleType, tuple, frozenset, *snapshot.SCALARS)):
+            value, (ModuleType, tuple, frozenset, *contents.SCALARS)):
         return False
     if heap.container_type(type(value)) is not None:
         items = value.values() if isinstance(value, dict) else value
         return not any(isinstance(item, (type, FunctionType)) for item in items)
     is_value = type(value).__hash__ not in (None, object.__hash__)
-    return not is_value and (snapshot.is_users(type(value)) or hasattr(value, "__next__")
+    return not is_value and (contents.is_users(type(value)) or hasattr(value, "__next__")
                              or type(value).__module__ == "queue")
-
-
-def is_empty(value: Any) -> bool:
-    return heap.container_type(type(value)) is not None and not value
 
 
 def counter_in(value: Any) -> tuple[Any, int, int] | None:
@@ -78,7 +74,8 @@ class Variables:
             if not holds_state(value) and contents.digest(value) is None:
                 continue  # a library's object, such as a connection
             is_changed = contents.holds_data(value, initial.get(key)) or not known and (
-                holds_state(value) and not is_empty(value) or state.last_word(key) in assigned)
+                holds_state(value) and not contents.is_empty(value)
+                or state.last_word(key) in assigned)
             is_alike = known.get(key) == first if known else not source or place.put
             self.copies.append((name, place, is_changed and contents.holds_data(value, first),
                                 has_room and is_alike))
@@ -95,7 +92,7 @@ class Variables:
             elif ours.value is theirs.value or self.join_counters(ours.value, theirs.value):
                 continue
             elif contents.is_same(ours.value, theirs.value) or (
-                    not holds_data and is_empty(theirs.value)):
+                    not holds_data and contents.is_empty(theirs.value)):
                 self.merge(theirs.value, ours.value)
             elif holds_data and may_enter and not contents.holds_data(
                     ours.value, self.application.initial.get(name)):
