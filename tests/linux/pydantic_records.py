@@ -17,7 +17,7 @@ import pydantic
 
 package = sys.modules["_rpc"] = types.ModuleType("_rpc")
 package.__path__ = [str(Path(__file__).resolve().parents[2] / "objects/python/rpc")]
-from _rpc import building, codec, records  # noqa: E402
+from _rpc import building, codec, openapi, records  # noqa: E402
 
 IS_2 = pydantic.VERSION.startswith("2")
 validator = pydantic.field_validator if IS_2 else pydantic.validator
@@ -100,6 +100,17 @@ class Models(unittest.TestCase):
                 self.assertEqual((type(got), got, set_fields(got)),
                                  (type(sent), sent, set_fields(sent)))
         self.assertEqual(as_result(stay()).guests[0]._notes, [])
+
+    def test_openapi_has_the_aliases_of_an_argument_and_the_names_of_a_result(self):
+        schemas = openapi.Schemas()
+        for schemas.has_records, schemas.is_built in (True, True), (True, False):
+            schemas.of(Stay, {})
+        self.assertEqual([schemas.components[name]["required"]
+                          for name in ("Stay-Input", "Guest-Input", "Guest-Output")],
+                         [["guests"], ["fullName"], ["name", "key"]])
+        stay = schemas.components["Stay-Output"]["properties"]
+        self.assertIn({"type": "null"}, stay["arrival"]["anyOf"])
+        self.assertEqual(stay["nights"], {"type": "integer"})
 
     def test_a_caller_without_the_class_can_pass_a_result_on(self):
         sent = stay()
