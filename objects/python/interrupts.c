@@ -15,6 +15,7 @@
 static PyObject *handle;
 static __thread _Atomic uint64_t marks; /* a bit for each number */
 static __thread volatile sig_atomic_t is_ending, is_exposed;
+static __thread bool is_told_exposed;        /* as the Linux layer knows it */
 static __thread volatile sig_atomic_t timer; /* the kernel's number and one; 0: there is none */
 
 /* Those that would end or stop the process when another one sends them. */
@@ -100,13 +101,34 @@ static void expose(bool on)
         signal_no_more();
     else if (marks != 0 || is_ending)
         signal_again();
-    (void)ask(PYTHON_EXPOSED, on, NULL, 0);
+    (void)ask(PYTHON_EXPOSED, is_told_exposed = on, NULL, 0);
     interrupts_look();
 }
 
 void interrupts_shelter(void)
 {
     expose(false);
+}
+
+/* A thread that is being ended runs no `finally` clause. */
+static void release_imports(void)
+{
+    while (is_ending && _PyImport_ReleaseLock() > 0) {
+    }
+}
+
+PyObject *interrupts_run_method(PyObject *(*function)(void *), void *argument)
+{
+    marks = 0;
+    is_ending = false;
+    if (!is_told_exposed)
+        expose(true);
+    is_exposed = true;
+    PyObject *result = function(argument);
+    is_exposed = false;
+    signal_no_more();
+    release_imports();
+    return result;
 }
 
 static PyObject *call(bool exposed, PyObject *const *arguments, Py_ssize_t count)
@@ -117,8 +139,8 @@ static PyObject *call(bool exposed, PyObject *const *arguments, Py_ssize_t count
     expose(exposed);
     PyObject *result = PyObject_Vectorcall(arguments[0], arguments + 1, (size_t)count - 1, NULL);
     expose(before);
-    while (exposed && is_ending && _PyImport_ReleaseLock() > 0) { /* no `finally` has run */
-    }
+    if (exposed)
+        release_imports();
     return result;
 }
 

@@ -23,6 +23,10 @@ PyObject *interrupts_install(PyObject *module, PyObject *handle);
 PyObject *interrupts_call_exposed(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
 PyObject *interrupts_call_sheltered(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
 
+/* As `forget_interrupts` and then `exposed`, for a function in C. A thread that runs nothing but
+ * methods thus makes no system call for each. */
+PyObject *interrupts_run_method(PyObject *(*function)(void *), void *argument);
+
 /* forget_interrupts(): discard the calling thread's pending signals, whose target has ended. */
 PyObject *interrupts_forget(PyObject *module, PyObject *none);
 

@@ -12,6 +12,9 @@
 #include "objects/python/contexts.h"
 #include "objects/python/crashes.h"
 #include "objects/python/deadlines.h"
+#include "objects/python/entrance/heads.h"
+#include "objects/python/entrance/loop.h"
+#include "objects/python/entrance/relief.h"
 #include "objects/python/garbage.h"
 #include "objects/python/interrupts.h"
 #include "objects/python/lock.h"
@@ -252,6 +255,12 @@ static PyMethodDef functions[] = {
     {"watch", watch, METH_VARARGS, NULL},
     {"set_timer", set_timer, METH_VARARGS, NULL},
     {"name_calls_thread", name_calls_thread, METH_NOARGS, NULL},
+    {"serve_calls", entrance_serve, METH_O, NULL},
+    {"relieve", relief_ask, METH_NOARGS, NULL},
+    {"unrelieved", _PyCFunction_CAST(relief_call_unrelieved), METH_FASTCALL, NULL},
+    {"appear_as", entrance_appear_as, METH_O, NULL},
+    {"read_head", heads_read, METH_O, NULL},
+    {"read_chunks", heads_read_chunks, METH_VARARGS, NULL},
     {"await_world", ahead_await_world, METH_NOARGS, NULL},
     {"slots", contexts_name_slots, METH_O, NULL},
     {"enter", contexts_enter, METH_O, NULL},

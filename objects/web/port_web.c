@@ -156,7 +156,7 @@ static void serve(struct connection *connection, const struct http_request *requ
     if (!access_is_local(request)) {
         refuse(connection, "403 Forbidden",
                "The desktop is for its own page, at 127.0.0.1 or localhost: eidolon desktop DIR");
-    } else if (request->method == HTTP_OTHER || request->has_body) {
+    } else if (request->method > HTTP_HEAD || request->has_body) {
         refuse(connection, "405 Method Not Allowed", "Only GET is known here.");
     } else if (request->socket_key.bytes > 0) {
         begin_socket(connection, request);

@@ -24,6 +24,11 @@ int __wrap_getentropy(char *digits, size_t count)
     return 0;
 }
 
+const char *server_path(void)
+{
+    return "/object";
+}
+
 const char *server_name(struct eidolon_error *error)
 {
     (void)error;

@@ -25,6 +25,9 @@ static size_t read_head(const uint8_t *text, size_t bytes)
     CHECK(head_bytes > 0 && head_bytes <= bytes);
     check_inside(request.path, text, head_bytes);
     check_inside(request.query, text, head_bytes);
+    check_inside(request.bearer, text, head_bytes);
+    check_inside(request.idempotency_key, text, head_bytes);
+    CHECK(request.body_bytes <= (request.is_chunked ? 0 : INT64_MAX));
     check_inside(http_parameter(request.query, "a"), text, head_bytes);
     char accept[WEBSOCKET_ACCEPT_BYTES];
     (void)websocket_accept(request.socket_key, accept);

@@ -259,6 +259,8 @@ def frame(first, content):
 request = b"GET /ws?a=b&c HTTP/1.1\r\nHost: localhost:1\r\nOrigin: http://localhost:1\r\nCookie: b=c; a=d\r\nConnection: Upgrade\r\n" \
     b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
 seed("web", "socket", [60], request, frame(1, b"be"), frame(0x89, b"ping"), frame(0x80, b"gin"), frame(0x88, b"\x03\xe8"))
+seed("web", "call", [255], b"POST /a/b HTTP/1.1\r\nAuthorization: Bearer t\r\nIdempotency-Key: k\r\n",
+     b"Expect: 100-continue\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n")
 seed("web", "page", [255], b"GET /index.html HTTP/1.1\r\nHost: 127.0.0.1\r\nIf-None-Match: \"a\"\r\nConnection: close\r\n\r\n")
 
 

@@ -54,6 +54,11 @@ static bool open_by_token(struct eidolon_error *error)
     return ok;
 }
 
+const char *server_path(void)
+{
+    return by_path.path;
+}
+
 const char *server_name(struct eidolon_error *error)
 {
     if (phase == CLOSED) {

@@ -7,6 +7,9 @@
 /* UID-SERVER, or NULL. The first call creates the socket for references. */
 const char *server_name(struct eidolon_error *error);
 
+/* The absolute path of EIDOLON_MAIN. */
+const char *server_path(void);
+
 /* Whether a request may start now. */
 bool server_admits(const struct user *user, const char *method, struct eidolon_error *error);
 

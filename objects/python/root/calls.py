@@ -59,11 +59,19 @@ def run_method(function: Callable[[], Any]) -> Any:
             pass  # there is no desktop
 
 
+def start_server(server: Any) -> None:
+    if session.is_interpreter() and not session.PLANT:
+        imports.own_part("entrance").start(server)
+    else:
+        imports.shared["_rpc.turns"].start_thread(server.run)
+
+
 def adapt_turns(turns: Any, sessions: dict[int, session.Session]) -> None:
     usual = sessions.setdefault(SESSION_KEY, session.Session()).program
     vars(turns).update(
         turn_of=modules.turn_of, program_of=modules.program_of, declare=modules.declare,
         enter=lambda program: _world.enter((program or usual).context), run_method=run_method,
+        start_server=start_server,
         is_lasting=lambda: session.is_interpreter() and not session.PLANT,
         start_thread=lambda function: start_thread(function, usual.context))
 
@@ -107,6 +115,11 @@ def interrupt(target: object) -> None:
         raise ValueError("no call runs on this object")
 
 
+def forget_plans() -> None:
+    if (turns := imports.shared.get("_rpc.turns")) and hasattr(turns, "forget_plans"):
+        turns.forget_plans()
+
+
 def recover(number: int) -> None:
     """Ends the call or the pause, if any, in which this thread has got a fatal signal."""
     scheduler = imports.shared.get("_rpc.scheduler")
@@ -115,13 +128,18 @@ def recover(number: int) -> None:
 
 
 def saved_references() -> object:
-    """For a pickle that also holds the objects. None: there are none."""
+    """With the ports of HTTP, for a pickle that also holds the objects. None: there are none."""
     references = imports.shared.get("_rpc.references")
     if references and references.table:
         references.catch_up()
-    return references and list(references.table.values()) or None
+    ports = imports.shared.get("_sessions.ports")
+    return [*(references.table.values() if references else ()),
+            *(ports.saved() if ports else ())] or None
 
 
-def restore_references(saved: Any) -> None:
+def restore_references(saved: Any) -> list[str]:
+    """Returns what the user must know."""
     if saved:
-        imports.own_module("_rpc.references").restore(saved)
+        imports.own_module("_rpc.references").restore(one for one in saved if type(one) is not tuple)
+    problems = (imports.own_part("ports").restore(*one) for one in saved or () if type(one) is tuple)
+    return list(filter(None, problems))

@@ -178,6 +178,7 @@ def application(name: str | None = None) -> None:
     names = _sys._getframe(1).f_globals
     if _in_session():
         _sessions_part("modules").declare(names)
+        _sessions_part("calls").forget_plans()
     else:
         __import__("_rpc.turns").turns.declare(names)
 
@@ -200,6 +201,18 @@ def alarms(object: Any = None, *, failed: bool = False) -> list[Alarm]:
 
     With `failed`, those that have raised an exception, and wait for `repeat()` or `cancel()`."""
     return _alarms().alarms(object, failed)
+
+
+def listen(port: int, address: str = "", *, key_seconds: float = 3600) -> None:
+    """Answer HTTP at this TCP port, for the objects of all tokens. It may be open already.
+
+    The reply to a request with an Idempotency-Key is kept for `key_seconds`."""
+    _sessions_part("imports").own_part("ports").listen(port, address, key_seconds)
+
+
+def unlisten(port: int) -> None:
+    """Close a port that `listen` has opened."""
+    _sessions_part("imports").own_part("ports").unlisten(port)
 
 
 def update(cls: _Class) -> _Class:

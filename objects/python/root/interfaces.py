@@ -102,6 +102,9 @@ class DirectoryInterface(access.Interface):
         except errors.Refusal as refusal:
             raise TypeError(str(refusal)) from None
 
+    def has_items(self) -> bool:
+        return True
+
     def may_call(self, name: str) -> bool:
         """An entry hides the method of its name, as in Python."""
         return super().may_call(name) and name not in self.directory

@@ -5,14 +5,17 @@
 3. Only existing attributes are assigned, and never over a method.
 4. Modules, classes, frames and the like answer nothing, even if they have a socket.
 5. A result becomes a reference only if its class is a user's. A library's object, such as a file or
-   a database cursor, would give the caller that library with the server's permissions."""
+   a database cursor, would give the caller that library with the server's permissions.
+6. An item of a mapping answers calls only if it could be a reference, or is a plain container."""
 
 from __future__ import annotations
 
 import functools
 import operator
+import re
 import sys
 import types
+from collections.abc import Mapping
 from importlib.machinery import PathFinder
 
 from _rpc import codec, errors, limits, signatures
@@ -36,6 +39,7 @@ ITEM_METHODS: dict[str, Callable[..., Any]] = {
     "rpc.getitem": operator.getitem, "rpc.setitem": operator.setitem,
     "rpc.delitem": operator.delitem, "rpc.contains": operator.contains}
 MISSING: Any = object()
+INTEGER = re.compile("0|-?[1-9][0-9]{0,18}")
 
 
 @functools.cache
@@ -63,6 +67,21 @@ def preview(value: object) -> Any:
             value, codec.ENVELOPE_LEVELS + 1)
     except ValueError:
         return summary_of(value)
+
+
+def key_in(mapping: Any, key: object) -> object:
+    if type(key) is str and key[:1] in "-0123456789" and INTEGER.fullmatch(key) and (
+            isinstance(mapping, Mapping) and key not in mapping and int(key) in mapping):
+        return int(key)
+    return key
+
+
+def check_item(item: object) -> None:
+    if type(item) not in (*codec.MAPPINGS, *codec.SEQUENCES):
+        try:
+            interface_of(item).check_exportable()
+        except TypeError as error:
+            raise errors.Refusal(errors.DENIED, f"this item cannot be called: {error}") from None
 
 
 class Interface:
@@ -115,6 +134,21 @@ class Interface:
         if not self.may_call(name):
             raise self.unknown("method", name)
         return self.member(name)[1].__get__(self.target, self.kind)
+
+    def item(self, key: Any) -> object:
+        """For `rpc.item`. A URL has only text, so digits also select an item with an integer key."""
+        mapping = self.target
+        if not isinstance(mapping, Mapping) and not self.has_items():
+            raise errors.Refusal(errors.NO_METHOD, f"a {self.kind.__name__} is not a mapping")
+        try:
+            item = mapping[key_in(mapping, hashable(key))]
+        except KeyError:
+            raise self.unknown("item", key) from None
+        check_item(item)
+        return item
+
+    def has_items(self) -> bool:
+        return self.is_users_method("__getitem__")
 
     def check_attribute(self, name: str) -> None:
         if not is_public(name) or self.is_method(name) or (

@@ -88,6 +88,15 @@ def hints_of(cls: type) -> dict[str, tuple[Any, Names]]:
             for names in [names_of(base)] for name, hint in own.items()}
 
 
+def fields_of(cls: Any) -> tuple[list[Any], list[str]]:
+    """The public fields of a dataclass, and the names of those that a caller must give."""
+    import dataclasses
+
+    public = [field for field in dataclasses.fields(cls) if access.is_public(field.name)]
+    return public, [field.name for field in public if field.init and (
+        field.default is field.default_factory is dataclasses.MISSING)]
+
+
 def construct(place: str, function: Any, /, *arguments: object, **keywords: object) -> Any:
     try:
         return function(*arguments, **keywords)
@@ -292,9 +301,7 @@ class Builder:
     def dataclass(self, value: Any, cls: Any, place: str) -> Any:
         import dataclasses
 
-        public = [field for field in dataclasses.fields(cls) if access.is_public(field.name)]
-        required = [field.name for field in public if field.init and (
-            field.default is field.default_factory is dataclasses.MISSING)]
+        public, required = fields_of(cls)
         fields = self.fields(value if type(value) is dict else vars(value), cls,
                              [field.name for field in public], required, place)
         if not self.is_result:
@@ -374,17 +381,28 @@ def arguments(target: Any, method: str, params: Any) -> Any:
     return by_signature(builder, member, type(member) is not staticmethod, definer, params)
 
 
-def by_signature(builder: Builder, method: Any, is_bound: bool, definer: type, params: Any) -> Any:
-    def build(name: str, value: object) -> Any:
-        if value is None and defaults.get(name, ...) is None:  # as in `note: str = None`
-            return None
-        return builder.build(value, hints.get(name, Any), names, f"parameter {name}".rstrip())
+class Parameters:
+    def __init__(self, method: Any, is_bound: bool, definer: type) -> None:
+        self.signature = signatures.Signature(method, is_bound)
+        function: Any = self.signature.function or (lambda: None)
+        self.hints, self.names = function.__annotations__, names_of(definer, function.__globals__)
+        self.defaults = dict(zip(self.signature.positional[::-1],
+                                 (function.__defaults__ or ())[::-1]),
+                             **function.__kwdefaults__ or {})
 
-    signature = signatures.Signature(method, is_bound)
-    function: Any = signature.function or (lambda: None)
-    hints, names = function.__annotations__, names_of(definer, function.__globals__)
-    defaults = dict(zip(signature.positional[::-1], (function.__defaults__ or ())[::-1]),
-                    **function.__kwdefaults__ or {})
+    def build(self, builder: Builder, name: str, value: object) -> Any:
+        if value is None and self.defaults.get(name, ...) is None:  # as in `note: str = None`
+            return None
+        return builder.build(value, self.hints.get(name, Any), self.names, place_of(name))
+
+
+def place_of(parameter: str) -> str:
+    return f"parameter {parameter}".rstrip()
+
+
+def by_signature(builder: Builder, method: Any, is_bound: bool, definer: type, params: Any) -> Any:
+    parameters = Parameters(method, is_bound, definer)
+    signature, build = parameters.signature, functools.partial(parameters.build, builder)
     if type(params) is list:
         return list(map(build, signature.positional + [signature.rest] * len(params), params))
     named = signature.positional + signature.keyword_only

@@ -38,7 +38,8 @@ def refuse_constant(name: str) -> None:
     raise ValueError(f'{name} is not JSON; write {{"$float": "nan"}}, "inf" or "-inf"')
 
 
-read_json = json.JSONDecoder(parse_constant=refuse_constant).decode
+decoder: Any = json.JSONDecoder(parse_constant=refuse_constant)
+read_json = decoder.decode
 write_json = json.JSONEncoder(ensure_ascii=False, check_circular=False, allow_nan=False,
                               separators=(",", ":")).encode
 

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 
 PARSE, INVALID, NO_METHOD, PARAMETERS, UNSENDABLE = -32700, -32600, -32601, -32602, -32603
 FAILED, DENIED, GONE, LIMIT, LOST, REPLACED = range(-32000, -32006, -1)
+HAVE_RUN = (FAILED, UNSENDABLE, LOST)  # after any other, the method has not run
 
 BUILT_IN_OF_CODE: dict[int, Any] = {NO_METHOD: AttributeError, PARAMETERS: TypeError,
                                     DENIED: PermissionError, GONE: ReferenceError}

@@ -31,6 +31,13 @@ LOCK_LOOK_S, LOCK_LOOK_MAX_S = 0.002, 1.0  # between looks at a call that anothe
 PAUSE_S = 10  # for running methods to return
 HANDOVER_S = 30
 
+PATIENCE_S = 0.01  # for which the entrance waits for a turn, before it queues the call
+SLOW_S, SLOW_RUNS = 0.002, 3  # a method that lasts so long so often in a row leaves the entrance
+
+PLANS = 2000
+PLANNED_LEVELS = 4  # of records in records
+SERIES = 2000  # of methods with metrics
+
 LOGGED_FAILURES, LOGGED_PERIOD_S = 20, 60  # of each user's calls, and of alarms and tasks
 LOGGED_FRAMES, LOGGED_LINES, LOGGED_COLUMNS = 20, 80, 200  # of each
 UNAWAITED_S = 0.2  # after which a task's failure counts as unhandled
@@ -49,6 +56,8 @@ class Quota:
 
 OF_OWNER = Quota(200_000, connections=512, threads=THREADS, buffered_bytes=32 << 20, values=VALUES)
 OF_OTHER = Quota(10_000, connections=64, threads=16, buffered_bytes=8 << 20, values=50_000)
+OF_HTTP = Quota(10_000, connections=256, threads=16, buffered_bytes=8 << 20, values=50_000)
+HTTP_USER = 0x6fffffff  # all callers by HTTP; the users of links follow it
 
 
 def is_owner(user: int) -> bool:
@@ -56,4 +65,4 @@ def is_owner(user: int) -> bool:
 
 
 def quota_of(user: int) -> Quota:
-    return OF_OWNER if is_owner(user) else OF_OTHER
+    return OF_OWNER if is_owner(user) else OF_HTTP if user == HTTP_USER else OF_OTHER

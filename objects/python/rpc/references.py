@@ -131,6 +131,14 @@ def grant(target: object, user: int, names: object, parent: Reference | None = N
         return add(Reference(target, user, True, permitted, through))
 
 
+def of_item(item: object, user: int, parent: Reference) -> Reference:
+    """It permits what the reference to its mapping does, and ends with that."""
+    with lock:
+        known = (table[token] for token in children.get(parent.token, ()))
+        return next((one for one in known if one.target is item and one.user == user),
+                    None) or grant(item, user, None, parent)
+
+
 def release(tokens: Iterable[str]) -> int:
     """Ends these and all that were granted through them. Returns their number."""
     ended, waiting = [], list(tokens)  # destructors run after the lock is released

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import math
+import time
 import types
 
-from _rpc import access, client, codec, errors, failures, limits, references, scheduler, turns
+from _rpc import (access, client, codec, errors, failures, limits, metrics, references, scheduler,
+                  turns)
 from _rpc.errors import Refusal
 
 TYPE_CHECKING = False
@@ -13,9 +15,26 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Generator
     from typing import Any
 
+    # A common call: its object, the reference or None, its method and parameters, the text before
+    # and after the JSON of its result, whether the object is an item, and the member "records".
+    Aim = tuple[object, references.Reference | None, str, Any, bytes, bytes, bool, object]
+
 ALWAYS_PERMITTED = ("rpc.describe", "rpc.reference", "rpc.grant", "rpc.release")
 FOR_OWNERS = ("rpc.revoke", "rpc.handover", "rpc.retire")
 CO_COROUTINE = 0x80
+
+
+class Deferred(BaseException):
+    """The call needs a turn that is taken. The scheduler runs it again, from its start."""
+
+
+class Outcome:
+    """Of a method that the entrance has run. `error` is None, or what it has raised."""
+
+    def __init__(self, target: object, reference: references.Reference | None, result: object,
+                 error: BaseException | None, began: float) -> None:
+        self.target, self.reference, self.result, self.error = target, reference, result, error
+        self.began = began
 
 
 class Caller:
@@ -24,6 +43,7 @@ class Caller:
     def __init__(self, user: int, find_named: Callable[[], object] | None) -> None:
         self.user, self.find_named = user, find_named
         self.token = ""  # after `rpc.open`
+        self.has_run = False  # whether a request may have changed something
 
     def is_open(self) -> bool:
         return bool(self.token or self.find_named)
@@ -59,18 +79,42 @@ def is_request(message: Any) -> bool:
             and type(message.get("params", [])) in (list, dict))
 
 
+def parse(line: bytes, user: int) -> Any:
+    try:
+        return codec.parse(line, limits.quota_of(user).values)
+    except ValueError as error:
+        raise Refusal(errors.PARSE, f"invalid JSON: {error}") from None
+    except MemoryError:
+        raise Refusal(errors.LIMIT, "the server has no memory for this request") from None
+
+
+def aim(caller: Caller, message: Any) -> Aim | None:
+    """None: `answer` must handle it. References that a rewind has revived must have ended."""
+    if not is_request(message) or "id" not in message:
+        return None
+    method, identifier, reference = message["method"], message["id"], None
+    if not caller.token:
+        target = caller.find()
+    elif (reference := references.table.get(caller.token)) and reference.permits(method):
+        target = reference.target
+    else:
+        return None
+    text = b"%d" % identifier if type(identifier) is int else codec.serialize(identifier)
+    return (target, reference, method, message.get("params", []),
+            b'{"jsonrpc":"2.0","id":%b,"result":' % text, b"}", False, message.get("records"))
+
+
 async def answer(caller: Caller, target: object, line: bytes, bytes_max: int,
                  admit: Callable[[], None]) -> bytes:
     """Returns the reply without its newline; it is empty for notifications.
 
-    `target` is the caller's object, or the Refusal that each request gets. `admit` is called
-    before a method goes to a loop, and may raise Refusal. Run this by `start`."""
+    `target` is the caller's object, the Refusal that each request gets, or the Outcome of its only
+    one. `admit` is called before a method goes to a loop, and may raise Refusal. Run this by
+    `start`. Raises Deferred."""
     try:
-        message = codec.parse(line, limits.quota_of(caller.user).values)
-    except ValueError as error:
-        return error_line(None, Refusal(errors.PARSE, f"invalid JSON: {error}"))
-    except MemoryError:
-        return error_line(None, Refusal(errors.LIMIT, "the server has no memory for this request"))
+        message = parse(line, caller.user)
+    except Refusal as refusal:
+        return error_line(None, refusal)
     if type(message) is not list:
         return await Request(caller, target, message, bytes_max, admit).answer()
     if not 0 < len(message) <= limits.BATCH:
@@ -83,6 +127,12 @@ async def answer(caller: Caller, target: object, line: bytes, bytes_max: int,
     return b"[%s]" % b",".join(filter(None, replies)) if any(replies) else b""
 
 
+def has_wrong_parameters(function: object, error: BaseException, below: object) -> bool:
+    """`below` is the part of its traceback from within the function."""
+    return isinstance(error, TypeError) and below is None and isinstance(
+        getattr(function, "__func__", function), types.FunctionType)
+
+
 def apply(function: Callable[..., Any], params: Any) -> Any:
     """Tells wrong parameters from a TypeError inside the method."""
     if type(params) is dict and not all(map(access.is_public, params)):
@@ -90,8 +140,7 @@ def apply(function: Callable[..., Any], params: Any) -> Any:
     try:
         return function(**params) if type(params) is dict else function(*params)
     except TypeError as error:
-        is_python = isinstance(getattr(function, "__func__", function), types.FunctionType)
-        if is_python and error.__traceback__ and error.__traceback__.tb_next is None:
+        if has_wrong_parameters(function, error, getattr(error.__traceback__, "tb_next", None)):
             raise Refusal(errors.PARAMETERS, str(error)) from None
         raise
 
@@ -140,47 +189,68 @@ async def complete(coroutine: Coroutine[Any, Any, Any], turn: turns.Turn | None,
 class Request:
     def __init__(self, caller: Caller, target: Any, message: Any, bytes_max: int,
                  admit: Callable[[], None], in_batch: bool = False) -> None:
-        self.caller, self.target, self.message = caller, target, message
+        self.outcome = target if type(target) is Outcome else None
+        self.caller, self.message = caller, message
+        self.target = target = target if self.outcome is None else target.target
         self.bytes_max, self.admit, self.in_batch = bytes_max, admit, in_batch
-        self.reference: references.Reference | None = None
+        self.reference = None if self.outcome is None else self.outcome.reference
         self.new_tokens: list[str] = []
         self.turn = turns.turn_of(target)
         self.takes_records: bool | None = None  # what a Python caller believes
+        self.method, self.began = "", 0.0  # the time: once the method is known to exist
 
     async def answer(self) -> bytes:
         message = self.message
         if not is_request(message):
             given = message.get("id") if type(message) is dict else None
-            return error_line(given if is_identifier(given) else None, Refusal(
+            return self.failure(given if is_identifier(given) else None, Refusal(
                 errors.INVALID, 'a request has "jsonrpc": "2.0", a "method", and optionally an '
                 '"id" and an array or object of "params"'))
         if type(message.get("records")) is bool:
             self.takes_records = message["records"]
         try:
             result, is_json = await self.perform(message["method"], message.get("params", []))
+        except Deferred:
+            raise
         except BaseException as error:
             if not isinstance(error, Refusal):
-                failures.log(failures.name_of(self.target, message["method"]), error,
-                             self.caller.user)
-            return error_line(message["id"], error) if "id" in message else b""
+                failures.log(failures.name_of(self.target, self.method), error, self.caller.user)
+            self.caller.has_run |= not isinstance(error, Refusal) or error.code in errors.HAVE_RUN
+            self.count(has_failed=True)
+            return self.failure(message["id"], error) if "id" in message else b""
+        self.caller.has_run = True
+        self.count(has_failed=False)
         return self.reply(result, is_json) if "id" in message else b""
+
+    def count(self, has_failed: bool) -> None:
+        if self.began:
+            metrics.series_of(type(self.target), self.method).add(time.monotonic() - self.began,
+                                                                  has_failed)
+
+    def success(self, result: object) -> bytes:
+        return result_line(self.message["id"], result, self.bytes_max)
+
+    def failure(self, identifier: object, error: BaseException) -> bytes:
+        return error_line(identifier, error)
 
     def reply(self, result: object, is_json: bool) -> bytes:
         try:
             if not is_json:
                 result = codec.Encoder(self.reference_to, self.bytes_max, self.turn is not None,
                                        bool(self.takes_records)).encode(result)
-            return result_line(self.message["id"], result, self.bytes_max)
+            return self.success(result)
         except Exception as error:
             references.release(self.new_tokens)
-            return error_line(self.message["id"], Refusal(
+            return self.failure(self.message["id"], Refusal(
                 errors.UNSENDABLE, "the call has run, but its result cannot be sent: "
                 + (str(error) or type(error).__name__)))
 
     def reference_to(self, value: object) -> dict[str, str]:
-        if value is self.target and self.reference is not None:
-            return {"$ref": self.reference.token}
-        user = self.caller.user
+        user, reference = self.caller.user, self.reference
+        if reference is not None and value is reference.target:
+            return {"$ref": reference.token}
+        if reference is not None and value is self.target:  # an item, under the same limits
+            return {"$ref": references.of_item(value, user, reference).token}
         is_new = type(value) is not client.Proxy and (user, id(value)) not in references.by_holder
         token = client.token_of(value, user)
         if is_new:
@@ -198,14 +268,17 @@ class Request:
         if method in FOR_OWNERS and (self.reference or not limits.is_owner(self.caller.user)):
             raise Refusal(errors.DENIED, f"{method} is for the server's user, by the object's name")
         reads = method == "rpc.get" and type(params) is list and len(params) == 1
-        if not (method in ALWAYS_PERMITTED or self.permits(method)
+        if not (method in ALWAYS_PERMITTED or method == "rpc.item" or self.permits(method)
                 or reads and self.permits(params[0])):
             raise Refusal(errors.DENIED,
                           f"this reference does not permit {params[0] if reads else method!r}")
 
     async def perform(self, method: str, params: Any) -> tuple[Any, bool]:
         """Returns the result, and whether that is JSON already."""
-        if self.in_batch and method in ("rpc.open", "rpc.handover"):
+        self.method = method
+        if self.outcome is not None:
+            return await self.conclude(self.outcome, params), False
+        if self.in_batch and method in ("rpc.open", "rpc.handover", "rpc.item"):
             raise Refusal(errors.INVALID, f"{method} cannot be part of a batch")
         if method == "rpc.open":
             return apply(self.rpc_open, params), True
@@ -215,8 +288,14 @@ class Request:
         if method in (*ALWAYS_PERMITTED, *FOR_OWNERS):
             return apply(getattr(self, method.replace(".", "_")), params), True
         if type(self.target) is client.Proxy:
+            if method == "rpc.item" and self.reference is not None:  # it would pass unchecked
+                raise Refusal(errors.DENIED, "this is a second name; grant at the object's server")
             return turns.run_method(lambda: self.forward(method, params)), True
+        if method == "rpc.item":
+            method, params = apply(self.rpc_item, params)
+            interface = access.interface_of(self.target)
         function = interface.method(method)
+        self.method, self.began = method, time.monotonic()
         is_users = interface.is_users_method(method)
         if self.takes_records not in (None, self.turn is not None):
             raise Refusal(errors.PARAMETERS, '"records" differs from that of rpc.describe')
@@ -227,6 +306,16 @@ class Request:
         if isinstance(result, types.CoroutineType) and (is_users or is_async(function)):
             result = await complete(result, self.turn, self.admit)
         return result, False
+
+    async def conclude(self, outcome: Outcome, params: Any) -> Any:
+        self.method = params[1] if self.method == "rpc.item" else self.method
+        self.began = outcome.began
+        if outcome.error is not None:
+            raise outcome.error
+        if isinstance(outcome.result, types.CoroutineType) and access.interface_of(
+                self.target).is_users_method(self.method):
+            return await complete(outcome.result, self.turn, self.admit)
+        return outcome.result
 
     def decode(self, params: Any, for_users_code: bool) -> Any:
         def of_token(token: str) -> object:
@@ -264,11 +353,28 @@ class Request:
             raise self.target
         self.caller.token = references.find(token if type(token) is str else "").token
 
+    def rpc_item(self, key: object, method: object, params: object, /) -> tuple[str, Any]:
+        """Makes the item this request's object, and takes its turn."""
+        if type(method) is not str or method.startswith("rpc.") or type(params) not in (list, dict):
+            raise Refusal(errors.PARAMETERS, "an item takes one of its own methods, and an array "
+                          "or object of parameters")
+        self.check(method, params)
+        interface, key = access.interface_of(self.target), self.decode([key], False)[0]
+        # A call that has had the item's turn meanwhile may have replaced it in a dict.
+        for _ in range(1 + isinstance(self.target, dict)):
+            self.target = turns.run_method(lambda: interface.item(key))
+            self.turn = turns.turn_of(self.target)
+            if not scheduler.claim(self.target):
+                raise Deferred
+        return method, params
+
     def rpc_describe(self) -> Any:
         if type(self.target) is client.Proxy:
             return self.forward("rpc.describe", [])
+        paths = [path for path, one in list(references.served.items())
+                 if one is self.target and self.reference is not None]
         return {**access.interface_of(self.target).describe(self.permits),
-                "records": self.turn is not None}
+                "records": self.turn is not None, **{"path": path for path in paths}}
 
     def rpc_reference(self) -> dict[str, str]:
         return {"$ref": (self.reference or references.shared(self.target, self.caller.user)).token}

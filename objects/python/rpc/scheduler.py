@@ -6,7 +6,8 @@
    waits for a lock, which the suspended call may hold.
 3. A call that waits for its turn holds no thread.
 4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It never runs
-   beside another call with its key, and resumes after those that have asked before it."""
+   beside another call with its key, and resumes after those that have asked before it.
+5. A call that `begin_here` has started in its caller's thread counts like any other."""
 
 from __future__ import annotations
 
@@ -31,19 +32,21 @@ if TYPE_CHECKING:
 class Call:
     """`run` gets a thread, and must `claim` its object. Or `refuse` is called instead."""
 
+    target_id = 0  # once its object is known
+    key = 0  # the id() of its application's Turn, or else of its object
+    programs: tuple[object, ...] = (None,)  # of its object, and of the Turn
+    native_thread = 0
+    is_running = is_deferred = is_loop = False
+    is_slow = False  # `begin_here` has waited for it in vain
+    is_stepping = False  # a loop that runs its callbacks
+    is_idle = False  # a loop that is between its steps, and owes no caller a reply
+    ticket = 0  # its place in line while it waits to resume
+    callee: int | None = None  # the user, if no owner, whose reference it is calling
+    deadline = 0.0  # set while it waits for a thread
+
     def __init__(self, user: int, run: Callable[[], None],
                  refuse: Callable[[errors.Refusal], None]) -> None:
         self.user, self.run, self.refuse = user, run, refuse
-        self.target_id = 0  # once its object is known
-        self.key = 0  # the id() of its application's Turn, or else of its object
-        self.programs: tuple[object, ...] = (None,)  # of its object, and of the Turn
-        self.native_thread = 0
-        self.is_running = self.is_deferred = self.is_loop = False
-        self.is_stepping = False  # a loop that runs its callbacks
-        self.is_idle = False  # a loop that is between its steps, and owes no caller a reply
-        self.ticket = 0  # its place in line while it waits to resume
-        self.callee: int | None = None  # the user, if no owner, whose reference it is calling
-        self.deadline = 0.0  # set while it waits for a thread
 
     def aim(self, target: object) -> None:
         turn = turns.turn_of(target)
@@ -64,13 +67,16 @@ class Pause:
 
 class Pool:
     def __init__(self) -> None:
-        self.changed = threading.Condition()
+        self.lock = threading.RLock()  # of `changed`, whose own `with` runs Python code
+        self.changed = threading.Condition(self.lock)
         self.waiting: list[Call] = []
         self.started: set[Call] = set()
         self.by_thread: dict[int, Call] = {}
         self.handed: Any = _queue.SimpleQueue()
         self.idle_threads = 0
         self.has_timer = False
+        self.changes = 0  # grows whenever a call ends or gives up its turn
+        self.patient = 0  # threads that wait in `begin_here`
         self.pauses: list[Pause] = []
         self.tickets = itertools.count(1)
 
@@ -93,6 +99,7 @@ def submit(call: Call) -> None:
 def claim(target: object, is_limited: bool = True) -> bool:
     """False: it is busy; the caller returns, and is run again when it is free. True: this thread
     has the turn, and the modules of the object's program."""
+    refused = []
     with pool.changed:
         call = pool.by_thread[_thread.get_ident()]
         before = call.key, call.programs
@@ -100,7 +107,11 @@ def claim(target: object, is_limited: bool = True) -> bool:
         if before != (call.key, call.programs):
             call.is_running = False
             call.is_running = is_free(call)
-        if not call.is_running:
+            refused = dispatch() if before[0] else []  # it has left another turn
+        is_claimed = call.is_running
+    refuse_all(refused)
+    with pool.changed:
+        if not is_claimed:
             limit = limits.quota_of(call.user).queued_calls
             if is_limited and limit <= sum(
                     (other.key, other.user) == (call.key, call.user) for other in pool.waiting):
@@ -111,14 +122,29 @@ def claim(target: object, is_limited: bool = True) -> bool:
     return True
 
 
+def begin_here(call: Call, wait: Callable[..., object]) -> bool:
+    """Starts an aimed call in this thread, if its turn is free or about to be. `finish` ends it.
+
+    `wait(function, *arguments)` calls the function that waits."""
+    with pool.lock:
+        if (pool.started or pool.waiting or pool.pauses) and not await_turn(call, wait):
+            return False
+        call.is_running = True
+        pool.started.add(call)
+        pool.by_thread[_thread.get_ident()] = call
+        return True
+
+
 def suspend(call: Call, callee: int | None = None) -> None:
     with pool.changed:
         limit = limits.OF_OTHER.threads
         if callee is not None and sum(other.callee == callee for other in pool.started) >= limit:
             raise errors.exception_for(errors.LIMIT, f"{limit} methods wait for user {callee}")
-        call.is_running, call.callee = False, callee
+        call.is_running, call.is_slow, call.callee = False, False, callee
+        pool.changes += 1
         refused = dispatch()
     refuse_all(refused)
+    turns.before_waiting()
 
 
 @contextlib.contextmanager
@@ -162,6 +188,7 @@ def paused(drains: bool = False, program: object = None) -> Iterator[None]:
                 raise TimeoutError(f"a method has not returned within {limits.PAUSE_S} seconds")
         yield
     finally:
+        turns.forget_plans()
         end_pauses(lambda other: other is pause)
 
 
@@ -212,9 +239,13 @@ def abandon(reason: str) -> None:
 
 def finish(may_idle: bool) -> bool:
     """Ends this thread's call. Returns whether the thread must take another."""
-    with pool.changed:
+    with pool.lock:
         call = pool.by_thread.pop(_thread.get_ident())
         pool.started.remove(call)
+        pool.changes += 1
+        if not (may_idle or call.is_deferred or pool.started or pool.waiting or pool.pauses
+                or pool.patient):
+            return False
         if call.is_deferred:
             call.is_deferred = False
             pool.waiting.append(call)
@@ -266,6 +297,28 @@ def is_free(call: Call) -> bool:
         other.key == call.key and (other.is_running or other.ticket) for other in pool.started)
 
 
+def await_turn(call: Call, wait: Callable[..., object]) -> bool:
+    """A call that queued behind each short one would keep all further ones in the queue."""
+    def is_next() -> bool:
+        return is_free(call) and not any(other.key == call.key for other in pool.waiting)
+
+    holders = [other for other in pool.started if other.key == call.key and other.is_running]
+    if not is_next():
+        if any(other.is_slow for other in holders) or any(
+                pause.covers(call) for pause in pool.pauses):
+            return False
+        pool.patient += 1
+        try:
+            has_come = wait(pool.changed.wait_for, is_next, limits.PATIENCE_S)
+        finally:
+            pool.patient -= 1
+        if not has_come:
+            for other in holders:
+                other.is_slow = other.is_running
+            return False
+    return may_have_thread(call.user)
+
+
 def lock_wait_of(call: Call) -> object:
     """Where its thread stands, if it can wait for a lock there. Python's locks name no owner."""
     thread = next((thread for thread, one in list(pool.by_thread.items()) if one is call), 0)
@@ -311,10 +364,14 @@ def try_start(function: Callable[[], None]) -> bool:
     return True
 
 
-def take_thread(user: int) -> bool:
+def may_have_thread(user: int) -> bool:
     limit = limits.THREADS if limits.is_owner(user) else limits.THREADS_FOR_OTHERS
     users = [call.user for call in pool.started if not call.is_loop]
-    if len(users) >= limit or users.count(user) >= limits.quota_of(user).threads:
+    return len(users) < limit and users.count(user) < limits.quota_of(user).threads
+
+
+def take_thread(user: int) -> bool:
+    if not may_have_thread(user):
         return False
     if pool.idle_threads == 0:
         return try_start(work)

@@ -21,21 +21,34 @@ if TYPE_CHECKING:
     from typing import Any
 
     Greeter = Callable[["Connection"], requests.Caller]
+    Opener = Callable[[_socket.socket], "Connection"]
 
 RECEIVE_BYTES = 64 << 10  # a connection may always buffer this much
 SHORTAGE_S = 0.1  # the pause while there is no descriptor or memory
 
 
 class Connection:
-    def __init__(self, server: Server, socket: _socket.socket, greet: Greeter) -> None:
+    """It carries lines. The entrance of the interpreter (../entrance) uses its attributes too."""
+
+    is_http, hangup = False, select.POLLHUP
+
+    def __init__(self, server: Server, socket: _socket.socket, user: int, greet: Greeter) -> None:
         self.server, self.socket, self.descriptor = server, socket, socket.fileno()
         socket.setblocking(False)
-        self.user = sockets.peer_user(socket)
+        self.user = user
         self.input, self.output = bytearray(), memoryview(b"")
         self.line = b""  # of the call
         self.is_busy = self.is_awaiting = self.has_ended = False
         self.used = time.monotonic()
         self.caller = greet(self)
+        self.is_idle = self.takes_any_request()  # and it only waits for more input
+
+    def takes_any_request(self) -> bool:
+        return self.caller.is_open()
+
+    def has_input(self) -> bool:
+        """That `advance` has yet to look at."""
+        return b"\n" in self.input
 
     def held_bytes(self) -> int:
         return len(self.input) + len(self.line) + memoryview(self.output.obj).nbytes
@@ -63,7 +76,7 @@ class Connection:
             piece = self.socket.recv(RECEIVE_BYTES)
         except BlockingIOError:
             return False
-        except ConnectionError:
+        except (ConnectionError, TimeoutError):
             piece = b""
         self.input += piece
         self.has_ended = not piece
@@ -71,18 +84,22 @@ class Connection:
 
     def wait(self) -> None:
         """EPOLLOUT also brings it back to the server's thread for input that is buffered."""
-        has_work = self.output or self.has_ended or b"\n" in self.input
+        has_work = self.output or self.has_ended or self.has_input()
         events = select.EPOLLOUT if has_work else select.EPOLLIN
+        self.is_idle = not has_work and self.takes_any_request()
         self.server.account(self)
         self.server.poll.modify(self.descriptor, events | select.EPOLLONESHOT)
 
     def advance(self) -> None:
-        self.used = time.monotonic()
+        self.used, self.is_idle = time.monotonic(), False
         self.flush()
         if self.output:
             return self.wait()
-        if b"\n" not in self.input and not self.has_ended:
+        if not self.has_input() and not self.has_ended:
             self.receive()
+        self.take_request()
+
+    def take_request(self) -> None:
         end = self.input.find(b"\n")
         length = len(self.input) if end < 0 else end
         limit = self.room_bytes() if self.caller.is_open() else limits.UNOPENED_BYTES
@@ -96,8 +113,23 @@ class Connection:
         del self.input[:length + 1]
         if not self.line:
             return self.wait()
+        self.start()
+
+    def start(self) -> None:
+        """`line` has a request."""
         self.server.account(self)
         self.is_busy = True
+        self.server.start_call(self)
+
+    def prepare(self) -> bool:
+        """Before `aim` or `submit`. False: the request is answered otherwise."""
+        return True
+
+    def aim(self, message: Any) -> requests.Aim | None:
+        """For the entrance, which has parsed `line`. None: it is not a common call."""
+        return requests.aim(self.caller, message)
+
+    def submit(self) -> None:
         scheduler.submit(scheduler.Call(self.user, self.run, self.answer))
 
     def run(self) -> None:
@@ -114,23 +146,34 @@ class Connection:
     def answer(self, target: object) -> None:
         requests.start(self.reply(target))
 
+    async def respond(self, target: object) -> bytes:
+        return self.frame(await requests.answer(self.caller, target, self.line, self.room_bytes(),
+                                                self.admit))
+
+    def frame(self, reply: bytes) -> bytes:
+        """What is sent for it. The call still has its turn."""
+        return reply and reply + b"\n"
+
     async def reply(self, target: object) -> None:
         try:
-            reply = await requests.answer(self.caller, target, self.line, self.room_bytes(),
-                                          self.admit)
-            with self.server.changed:
-                self.output = memoryview(reply and reply + b"\n")
-                self.line, self.is_busy, self.is_awaiting = b"", False, False
-                if self.socket.fileno() >= 0:
-                    self.flush()
-                    self.wait()
+            self.deliver(await self.respond(target))
+        except requests.Deferred:
+            pass
         except BaseException:
-            self.close()
+            self.abort()
             raise
+
+    def deliver(self, output: bytes) -> None:
+        with self.server.changed:
+            self.output = memoryview(output)
+            self.line, self.is_busy, self.is_awaiting = b"", False, False
+            if self.socket.fileno() >= 0:
+                self.flush()
+                self.wait()
 
     def is_abandoned(self) -> bool:
         poll = select.poll()
-        poll.register(self.descriptor, select.POLLHUP)
+        poll.register(self.descriptor, self.hangup)
         return bool(poll.poll(0)) and not self.receive() and not self.input
 
     def admit(self) -> None:
@@ -148,20 +191,28 @@ class Connection:
                     other.close()
             self.is_awaiting = True
 
+    def last_words(self, refusal: Refusal) -> bytes:
+        return requests.error_line(None, refusal) + b"\n"
+
     def reject(self, reason: str) -> None:
-        self.output = memoryview(requests.error_line(None, Refusal(errors.LIMIT, reason)) + b"\n")
+        self.output = memoryview(self.last_words(Refusal(errors.LIMIT, reason)))
         self.flush()
         self.close()
 
     def evict(self) -> None:
         """Closes it so that a client of ours repeats a request that it has just sent."""
-        self.socket.shutdown(_socket.SHUT_RD)
-        while not self.output and b"\n" not in self.input and self.receive():
+        with contextlib.suppress(OSError):  # a TCP connection may have been reset
+            self.socket.shutdown(_socket.SHUT_RD)
+        while not (self.output or self.is_http or self.has_input()) and self.receive():
             pass
         if not self.output:
             refusal = Refusal(errors.REPLACED, "too many connections; this one was idle longest")
-            self.output = memoryview(requests.error_line(None, refusal) + b"\n")
+            self.output = memoryview(self.last_words(refusal))
             self.flush()
+        self.close()
+
+    def abort(self) -> None:
+        """Its call will have no reply."""
         self.close()
 
     def close(self) -> None:
@@ -178,24 +229,29 @@ class Server:
     def __init__(self) -> None:
         self.changed = threading.Condition()
         self.poll = select.epoll()
-        self.listeners: dict[int, tuple[Any, Greeter]] = {}
+        self.listeners: dict[int, tuple[Any, Opener]] = {}
+        self.timers: dict[int, Callable[[], None]] = {}  # by descriptor
         self.connections: dict[int, Connection] = {}
         self.large: set[Connection] = set()  # those that count towards their users' quotas
-        turns.start_thread(self.run)
+        self.start_call: Callable[[Connection], None] = lambda connection: connection.submit()
+        turns.start_server(self)
 
     def add_listener(self, listener: _socket.socket, greet: Greeter) -> None:
+        self.listen(listener, lambda peer: Connection(self, peer, sockets.peer_user(peer), greet))
+
+    def listen(self, listener: _socket.socket, opener: Opener) -> None:
         with self.changed:
             listener.setblocking(False)
             self.poll.register(listener, select.EPOLLIN)
-            self.listeners[listener.fileno()] = listener, greet
+            self.listeners[listener.fileno()] = listener, opener
 
     def remove_listener(self, listener: _socket.socket) -> None:
         """Accepts those that have connected already, and closes it."""
         with self.changed, contextlib.closing(listener):
             self.poll.unregister(listener)
-            greet = self.listeners.pop(listener.fileno())[1]
+            opener = self.listeners.pop(listener.fileno())[1]
             for _ in range(limits.CONNECTIONS + 1):
-                if not self.accept(listener, greet):
+                if not self.accept(listener, opener):
                     break
 
     def account(self, connection: Connection) -> None:
@@ -215,12 +271,12 @@ class Server:
         crowd = by_user[user] if len(by_user[user]) >= limit else max(by_user.values(), key=len)
         idle = [connection for connection in crowd if not connection.is_busy]
         if idle:
-            min(idle, key=lambda connection: connection.used).evict()
+            min(idle, key=lambda one: (one.is_http and bool(one.caller.token), one.used)).evict()
         return bool(idle)
 
-    def accept(self, listener: Any, greet: Greeter) -> bool:
+    def accept(self, listener: Any, opener: Opener) -> bool:
         try:
-            connection = Connection(self, _socket.socket(fileno=listener._accept()[0]), greet)
+            connection = opener(_socket.socket(fileno=listener._accept()[0]))
         except BlockingIOError:
             return False
         if self.make_room(connection.user):
@@ -234,6 +290,8 @@ class Server:
         connection = self.connections.get(descriptor)
         if descriptor in self.listeners:
             self.accept(*self.listeners[descriptor])
+        elif descriptor in self.timers:
+            self.timers[descriptor]()
         elif connection is not None and not connection.is_busy:
             try:
                 connection.advance()

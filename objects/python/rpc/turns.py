@@ -68,5 +68,17 @@ def start_thread(function: Callable[[], object]) -> None:
     _thread.start_new_thread(function, ())
 
 
+def start_server(server: Any) -> None:
+    start_thread(server.run)
+
+
+def before_waiting() -> None:
+    """The calling thread's call has given up its turn, and is about to block."""
+
+
+def forget_plans() -> None:
+    """Classes may have changed, or the applications that they belong to."""
+
+
 def run_method(function: Callable[[], Any]) -> Any:
     return function()

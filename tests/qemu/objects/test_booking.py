@@ -56,13 +56,8 @@ class Case(TestCase):
         return cluster.try_command("run", self.project / "main.py")
 
     def serve(self, cluster):
-        """Returns the gateway's address, and a token."""
+        """Returns the address of its HTTP port, and a token."""
         self.assertExit(self.deploy(cluster), OK)
-        cluster.command("put", self.project / "gateway.py", "--to", "/srv/")
-        cluster.command("put", self.project / "gateway.service", "--to", "/etc/systemd/system/")
-        cluster.command("shell", "--", "systemctl", "enable", "--now", "gateway")
-        wait_until(lambda: ":1F90 " in cluster.command("shell", "--", "cat", "/proc/net/tcp"),
-                   "the gateway listens")
         return cluster.forward(8080), cluster.command("run", self.project / "grant.py").strip()
 
 
@@ -72,7 +67,7 @@ class Example(Case):
         transcript.run(self, "docs/object-applications.md")
 
     @release
-    def test_the_gateway_admits_only_what_the_token_permits(self):
+    def test_the_port_admits_only_what_the_token_permits(self):
         cluster = self.cluster(nodes=1, system="small")
         address, token = self.serve(cluster)
         for wrong in "", "x", token[:-32] + "0" * 32:

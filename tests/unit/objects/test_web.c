@@ -55,13 +55,44 @@ TEST(test_web_request_that_says_twice_who_asks_is_refused)
         "GET / HTTP/1.1\r\nHost: a\r\nhost: b\r\n\r\n",
         "GET / HTTP/1.1\r\nOrigin: a\r\nOrigin: b\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a\r\n continued\r\n\r\n",
-        "GET / HTTP/1.0\r\n\r\n",
+        "GET / HTTP/1.2\r\n\r\n",
         "GET\r\n\r\n",
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_int_equal(read_text(texts[i], &request), HTTP_MALFORMED);
     }
     assert_int_equal(read_text("GET / HTTP/1.1\r\nHost: a\r\n", &request), HTTP_INCOMPLETE);
+}
+
+/* A proxy before us must find the same end, or a body could pass for another client's request. */
+TEST(test_web_request_with_an_unclear_end_is_refused)
+{
+    struct http_request request;
+    static const char *const texts[] = {
+        "POST / HTTP/1.1\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
+        "POST / HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n",
+        "POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length : 1\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length:\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length: +1\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length: 18446744073709551617\r\n\r\n",
+    };
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        assert_int_equal(read_text(texts[i], &request), HTTP_MALFORMED);
+    }
+}
+
+TEST(test_web_call_has_its_token_key_and_length)
+{
+    struct http_request request;
+    assert_int_equal(read_text("POST /a/b?c HTTP/1.0\r\nauthorization: BEARER t \r\n"
+                               "Idempotency-Key: k\r\nContent-Length: 012\r\n\r\n",
+                               &request),
+                     HTTP_READ);
+    assert_true(http_text_is(request.path, "/a/b") && http_text_is(request.bearer, "t"));
+    assert_true(http_text_is(request.idempotency_key, "k") && request.closes);
+    assert_int_equal(request.body_bytes, 12);
 }
 
 /* --- Frames ----------------------------------------------------------------------------------- */

@@ -55,7 +55,7 @@ def name_of(call: Any) -> str:
     if hasattr(source, "alarm"):
         return f"the alarm {failures.name_of(source.alarm.target, source.alarm.method)}"
     with contextlib.suppress(Exception):  # a batch has no name, and the object may be gone
-        method = json.loads(source.line)["method"][:80]
+        method = (getattr(source, "method", "") or json.loads(source.line)["method"])[:80]
         return f"the call {failures.name_of(source.caller.find(), method)}"
     return "a task" if call.is_loop else "a call"
 

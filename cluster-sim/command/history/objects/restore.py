@@ -556,7 +556,7 @@ class Import:
             return
         with open(REFERENCES_RESTORED, "w") as file:
             file.write(str(self.time_ms))
-        calls.restore_references(references)
+        self.work.messages += calls.restore_references(references) or []
 
     def put_batch(self) -> None:
         for _ in range(min(BATCH, len(self.work.entries))):

@@ -1,0 +1,38 @@
+/* Which thread leads the entrance, and how another takes over from a method that does not return.
+ *
+ * 1. One thread *leads*: it waits for connections, and runs their calls itself.
+ * 2. While it has work, a timer ticks. A thread that *stands by* looks at each tick, without the
+ *    GIL. If it finds the leader in the same call as at the last one, it takes the GIL and leads.
+ * 3. The former leader finishes its call, and then stands by or ends. If it has crashed, it is gone.
+ * 4. The leader begins no call unless a thread stands by.
+ *
+ * So an idle entrance wakes nobody. All functions need the GIL. */
+#ifndef OBJECTS_PYTHON_ENTRANCE_RELIEF_H
+#define OBJECTS_PYTHON_ENTRANCE_RELIEF_H
+
+#include <Python.h>
+#include <stdbool.h>
+
+/* Return true when the calling thread leads, which the first does at once. False: enough threads
+ * stand by, so it must end. `is_new`: relief_prepare has counted it. */
+bool relief_await_lead(bool is_new);
+
+bool relief_leads(void);
+
+/* Make sure that a thread stands by; `start()` starts one. False: there is none. */
+bool relief_prepare(PyObject *start);
+
+/* The leader begins a call, and ends it. For any other thread they do nothing. */
+void relief_begin_call(void);
+void relief_end_call(void);
+
+/* The leader is about to wait for connections. Returns whether it has begun calls since. */
+bool relief_rest(void);
+
+/* relieve(): if the calling thread leads, another takes over at once. */
+PyObject *relief_ask(PyObject *module, PyObject *none);
+
+/* unrelieved(function, *arguments): call it, and keep the lead however long it takes. */
+PyObject *relief_call_unrelieved(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
+
+#endif

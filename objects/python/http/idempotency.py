@@ -1,0 +1,112 @@
+"""The replies to requests that had an Idempotency-Key. Use a table with the server's lock.
+
+1. A key is *pending* from before its method starts. Its reply is stored within the method's turn,
+   so a snapshot or a move has both the change and the key, or neither.
+2. A reply is stored only if a method may have run. After any other, the key is free again.
+3. Only time removes a reply. A table that is full refuses new keys."""
+
+from __future__ import annotations
+
+import binascii
+import collections
+import time
+
+from _rpc import errors
+
+from _sessions.statuses import Failure, failure_reply
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from _sessions.statuses import Reply
+
+    Name = tuple[str, str]  # a token, and a key
+    Entry = tuple[float, int, bytes, int]  # when it was stored, the request's checksum, the Reply
+
+KEY_CHARACTERS = 255
+ENTRY_BYTES = 400  # that Python needs besides the key and the body
+EXPIRED_AT_ONCE = 100  # so no call pays for all that have expired since the last one
+LOST = failure_reply(errors.Refusal(errors.LOST, "the call was cut off, and may have run in part"))
+
+
+class Pending:
+    def __init__(self, name: Name, checksum: int) -> None:
+        self.name, self.checksum = name, checksum
+        self.send: Callable[[Reply], None] | None = None  # of a repetition that waits
+
+
+class Table:
+    def __init__(self, kept_s: float, bytes_max: int) -> None:
+        self.kept_s, self.bytes_max = kept_s, bytes_max
+        self.pending: dict[Name, Pending] = {}
+        self.stored: dict[Name, Entry] = {}
+        self.order: collections.deque[Name] = collections.deque()
+        self.bytes = 0
+        self.tokens: dict[str, tuple[str, int]] = {}  # the string that its names share; their bytes
+
+    def begin(self, token: str, key: str, path: str, body: bytes,
+              send: Callable[[Reply], None]) -> Pending | None:
+        """None: `send` gets the first request's reply, now or later. Raises Failure."""
+        if len(key) > KEY_CHARACTERS:
+            raise Failure(400, f"an Idempotency-Key has at most {KEY_CHARACTERS} characters")
+        self.expire()
+        token, token_bytes = self.tokens.get(token) or (token, 0)
+        name, checksum = (token, key), binascii.crc32(body, binascii.crc32(path.encode()))
+        entry, pending = self.stored.get(name), self.pending.get(name)
+        if checksum != (entry[1] if entry else pending.checksum if pending else checksum):
+            raise Failure(422, "this Idempotency-Key was used with another path or body; "
+                          "give each request a key of its own")
+        if entry:
+            send(entry[2:])
+        elif pending:
+            earlier, pending.send = pending.send, send
+            if earlier:
+                earlier(failure_reply(Failure(409, "a later request waits for this key's reply")))
+        elif self.bytes >= self.bytes_max or 2 * token_bytes >= self.bytes_max:
+            raise Failure(429, f"the table of Idempotency-Keys is full, and keeps each for "
+                          f"{self.kept_s:g} seconds; repeat the request later", errors.LIMIT)
+        else:
+            return self.pending.setdefault(name, Pending(name, checksum))
+        return None
+
+    def end(self, pending: Pending, reply: Reply, has_run: bool) -> None:
+        if has_run:
+            self.store(pending.name, (time.monotonic(), pending.checksum, *reply))
+        del self.pending[pending.name]
+        if pending.send:
+            pending.send(reply)
+
+    def store(self, name: Name, entry: Entry) -> None:
+        self.stored[name] = entry
+        self.order.append(name)
+        self.charge(name, entry, 1)
+
+    def charge(self, name: Name, entry: Entry, sign: int) -> None:
+        change = sign * (ENTRY_BYTES + len(name[1]) + len(entry[2]))
+        token, token_bytes = self.tokens.pop(name[0], (name[0], 0))
+        self.bytes += change
+        if token_bytes + change:
+            self.tokens[token] = token, token_bytes + change
+
+    def expire(self) -> None:
+        oldest = time.monotonic() - self.kept_s
+        for _ in range(EXPIRED_AT_ONCE):
+            if not self.order or self.stored[self.order[0]][0] > oldest:
+                return
+            name = self.order.popleft()
+            self.charge(name, self.stored.pop(name), -1)
+
+    def saved(self) -> list[tuple[Name, Entry]]:
+        """Times are relative, since a cold reboot resets the clock. It needs no lock."""
+        now = time.monotonic()
+        entries = {**{name: (now, one.checksum, *LOST) for name, one in self.pending.items()
+                      if name not in self.stored}, **self.stored}
+        return sorted(((name, (entry[0] - now, *entry[1:])) for name, entry in entries.items()),
+                      key=lambda pair: pair[1][0])
+
+    def restore(self, saved: list[tuple[Name, Entry]]) -> None:
+        now = time.monotonic()
+        for name, entry in saved:
+            if name not in self.stored and name not in self.pending:
+                self.store(name, (now + entry[0], *entry[1:]))
