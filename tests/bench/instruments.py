@@ -146,17 +146,17 @@ class ProcessorTime:
     def __init__(self, cluster):
         self.pids = cluster.pids()
         self.began = time.monotonic()
-        self.before = {node: self._read(pid) for node, pid in self.pids.items()}
+        self.before = {node: self.read(pid) for node, pid in self.pids.items()}
 
     @staticmethod
-    def _read(pid):
+    def read(pid):
         with open(f"/proc/{pid}/stat") as file:
             fields = file.read().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def share(self, node):
         """Of one core."""
-        return (self._read(self.pids[node]) - self.before[node]) / (time.monotonic() - self.began)
+        return (self.read(self.pids[node]) - self.before[node]) / (time.monotonic() - self.began)
 
 
 def load():

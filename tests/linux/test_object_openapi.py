@@ -1,16 +1,14 @@
 """The OpenAPI document of an object agrees with what its calls take and return."""
 
 import json
-import shutil
 import subprocess
-import unittest
 
 import jsonschema
 
+import unpacked
 from sets import release
 from with_objects import ObjectsTest
 
-VALIDATOR = "openapi-spec-validator"
 SHOP = '''
 import dataclasses, datetime, decimal, enum, json, socket, typing
 from _rpc import openapi
@@ -131,9 +129,15 @@ class OpenApi(ObjectsTest):
                          ["/it/echo"])
 
     @release
-    @unittest.skipUnless(shutil.which(VALIDATOR), f"needs {VALIDATOR}, which conda-forge has")
     def test_a_standard_validator_accepts_it(self):
-        for target in "root.shop", "Counters()":
-            done = subprocess.run([VALIDATOR, "-"], input=json.dumps(self.document(target)),
+        def validate(document):
+            command = [*begin, f"{usr}/bin/python3", "-m", "openapi_spec_validator", "-"]
+            return subprocess.run(command, input=json.dumps(document), env={"PYTHONHOME": usr},
                                   capture_output=True, text=True)
+
+        usr, begin = unpacked.programs("python3-openapi-spec-validator")
+        for target in "root.shop", "Counters()":
+            done = validate(document := self.document(target))
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        del document["paths"]["/it/{key}/add"]["post"]["parameters"][0]
+        self.assertIn("'key'", validate(document).stdout)

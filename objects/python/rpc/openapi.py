@@ -36,7 +36,8 @@ def any_of(schemas: abc.Iterable[Json]) -> Json:
 
 def tagged(tag: str, content: Json = STRING) -> Json:
     """Tools take a property `$ref` for a reference of their own, so that one is not declared."""
-    return fields({}, [tag], content) if tag == "$ref" else fields({tag: content}, [tag], False)
+    return fields({tag: content}, [tag], False) if tag != "$ref" else {
+        **fields({}, [], content), "propertyNames": {"enum": [tag]}, "minProperties": 1}
 
 
 def fields(named: Json, required: abc.Iterable[str], rest: Json | bool) -> Json:
@@ -88,7 +89,7 @@ class Schemas:
         if origin in building.CLASS_OF_ARRAY:
             return array([], 0, inner[0] if inner else {})
         if origin in building.MAPPINGS:
-            key, item, *_ = *inner, {}, {}
+            key, item = (inner + [{}, {}])[:2]
             plain, pairs = fields({}, [], item), tagged("$map", array([], 0, array([key, item], 2)))
             is_number = self.is_built and key == {"type": "integer"}
             return plain if key == STRING else any_of([
@@ -101,7 +102,7 @@ class Schemas:
     def scalar(self, cls: type) -> Json:
         name = f"{cls.__module__}.{cls.__name__}"
         if tag := TAGS.get(name):
-            bare = {"type": ["number", "string"]} if tag in ("$decimal", "$timedelta") else STRING
+            bare: Json = {"type": ["string", *["number"] * (tag in ("$decimal", "$timedelta"))]}
             return any_of([*[bare] * (self.is_built and tag != "$bytes"), tagged(tag)])
         if name == "uuid.UUID" or name.startswith("pathlib."):
             return STRING
