@@ -123,7 +123,8 @@ class Calls(HttpTest):
         self.assertEqual(self.shop("/shop/add", [0]), (200, 3))
 
     def test_a_key_selects_an_item_within_the_tokens_methods_until_it_is_revoked(self):
-        client = self.client("root.counters", "['add']")
+        client = self.client("root.counters", "['add', 'keys']")
+        self.assertEqual(client("/counters/other/keys"), (404, -32601))
         for count in 1, 2:
             self.assertEqual([client(f"/counters/{key}/add") for key in ("a%2F%E2%82%AC", "new")],
                              [(200, count)] * 2)
@@ -270,6 +271,18 @@ class Keys(HttpTest):
         self.assertEqual([self.shop("/shop/crash", key="c") for _ in "12"], [(500, -32004)] * 2)
         self.prints("print(root.shop.count)", "2")
 
+    def test_the_keys_of_a_closed_port_move_too(self):
+        self.assertEqual(self.shop("/shop/add", key="k"), (200, 1))
+        self.value("""
+            import pickle
+            from _sessions import ports
+            eidolon.unlisten(8080)
+            saved, = pickle.loads(pickle.dumps(ports.saved()))
+            ports.ports.clear()
+            assert not ports.restore(*saved) and ports.ports[8080].is_closed
+            eidolon.listen(8080)""")
+        self.assertEqual(self.connect(self.shop.token)("/shop/add", key="k"), (200, 1))
+
     def test_a_repetition_waits_for_the_call_in_progress(self):
         request = self.shop.request("/shop/wait", key="k")
         self.shop.send(request)
@@ -290,6 +303,8 @@ class Keys(HttpTest):
         self.assertEqual([self.shop("/shop/add", key=f"k{number}") for number in (*range(6), 0)],
                          [*((200, count) for count in range(1, 6)), (429, -32003), (200, 1)])
         self.assertEqual(self.client("root.shop")("/shop/add", key="k"), (200, 6))
+        granted = self.connect(self.shop("/shop/rpc.grant")[1]["$ref"])
+        self.assertEqual(granted("/shop/add", key="k"), (429, -32003))
         self.value("replies.kept_s = 1e-9")
         self.assertEqual(self.shop("/shop/add", key="k0"), (200, 7))
 

@@ -24,10 +24,11 @@ TIMEOUT_S = 60
 NAME_CHARACTERS = 200  # of a class or method with metrics
 
 
-def refusal_of(error: Exception) -> Refusal:
-    """For a request that has not reached a method."""
+def refusal_of(error: Exception, has_run: bool = False) -> Refusal:
     if isinstance(error, Refusal):
         return error
+    if has_run:
+        return Refusal(errors.UNSENDABLE, f"the call has run, but its result is invalid: {error}")
     if isinstance(error, errors.CallError) and error.code in (errors.GONE, errors.LIMIT):
         return Refusal(error.code, str(error))
     return statuses.Failure(503, f"the object's server does not answer: {error}", errors.LIMIT)

@@ -217,9 +217,10 @@ class Connection(server.Connection):
             with self.server.changed:
                 self.pending = self.port.replies.begin(head[TOKEN], head[KEY], head[PATH],
                                                        self.line, self.send)
+                return self.pending is not None  # after a reply, the next request may set it
         except Failure as failure:
             self.fail(failure)
-        return self.pending is not None
+            return False
 
     def aim(self, message: Any) -> requests.Aim | None:
         if self.head[VERB] != "POST":
@@ -249,11 +250,16 @@ class Connection(server.Connection):
 
     def forward(self) -> None:
         try:
-            with contextlib.closing(forwarding.Peer(self.caller.token)) as peer:
-                if self.use_key():
-                    self.send(peer.answer(self.caller, *self.head[:TOKEN], self.line))
+            peer = forwarding.Peer(self.caller.token)
         except Exception as error:
-            self.fail(forwarding.refusal_of(error))
+            return self.refuse(forwarding.refusal_of(error))
+        try:
+            if self.use_key():
+                self.send(peer.answer(self.caller, *self.head[:TOKEN], self.line))
+        except Exception as error:
+            self.fail(forwarding.refusal_of(error, self.caller.has_run))
+        finally:
+            peer.close()
 
     # --- Replying
 
@@ -274,6 +280,7 @@ class Connection(server.Connection):
     def refuse(self, refusal: Refusal) -> None:
         with self.server.changed:
             self.is_closing, self.waits_since, self.examined = True, 0.0, 0
+            self.caller.token = ""  # so it is the first to make way
             self.input.clear()
             self.body.clear()
             self.deliver(self.last_words(refusal))

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import binascii
 import collections
+import sys
 import time
 
-from _rpc import errors
+from _rpc import errors, limits, references
 
 from _sessions.statuses import Failure, failure_reply
 
@@ -22,7 +23,8 @@ if TYPE_CHECKING:
     from _sessions.statuses import Reply
 
     Name = tuple[str, str]  # a token, and a key
-    Entry = tuple[float, int, bytes, int]  # when it was stored, the request's checksum, the Reply
+    # When it was stored, the request's checksum, the account that pays for it, and the Reply.
+    Entry = tuple[float, int, str, bytes, int]
 
 KEY_CHARACTERS = 255
 ENTRY_BYTES = 400  # that Python needs besides the key and the body
@@ -30,9 +32,17 @@ EXPIRED_AT_ONCE = 100  # so no call pays for all that have expired since the las
 LOST = failure_reply(errors.Refusal(errors.LOST, "the call was cut off, and may have run in part"))
 
 
+def account_of(token: str) -> str:
+    """A caller can get further tokens by itself. They give it no further room."""
+    reference = references.table.get(token)
+    while reference is not None and reference.user == limits.HTTP_USER:
+        reference = references.table.get(reference.parent)
+    return sys.intern(references.server_of(token)) if reference is None else reference.token
+
+
 class Pending:
-    def __init__(self, name: Name, checksum: int) -> None:
-        self.name, self.checksum = name, checksum
+    def __init__(self, name: Name, checksum: int, account: str) -> None:
+        self.name, self.checksum, self.account = name, checksum, account
         self.send: Callable[[Reply], None] | None = None  # of a repetition that waits
 
 
@@ -43,7 +53,7 @@ class Table:
         self.stored: dict[Name, Entry] = {}
         self.order: collections.deque[Name] = collections.deque()
         self.bytes = 0
-        self.tokens: dict[str, tuple[str, int]] = {}  # the string that its names share; their bytes
+        self.accounts: dict[str, int] = {}  # their bytes
 
     def begin(self, token: str, key: str, path: str, body: bytes,
               send: Callable[[Reply], None]) -> Pending | None:
@@ -51,28 +61,28 @@ class Table:
         if len(key) > KEY_CHARACTERS:
             raise Failure(400, f"an Idempotency-Key has at most {KEY_CHARACTERS} characters")
         self.expire()
-        token, token_bytes = self.tokens.get(token) or (token, 0)
-        name, checksum = (token, key), binascii.crc32(body, binascii.crc32(path.encode()))
+        name, account = (sys.intern(token), key), account_of(token)
+        checksum = binascii.crc32(body, binascii.crc32(path.encode()))
         entry, pending = self.stored.get(name), self.pending.get(name)
         if checksum != (entry[1] if entry else pending.checksum if pending else checksum):
             raise Failure(422, "this Idempotency-Key was used with another path or body; "
                           "give each request a key of its own")
         if entry:
-            send(entry[2:])
+            send(entry[3:])
         elif pending:
             earlier, pending.send = pending.send, send
             if earlier:
                 earlier(failure_reply(Failure(409, "a later request waits for this key's reply")))
-        elif self.bytes >= self.bytes_max or 2 * token_bytes >= self.bytes_max:
+        elif self.bytes >= self.bytes_max or 2 * self.accounts.get(account, 0) >= self.bytes_max:
             raise Failure(429, f"the table of Idempotency-Keys is full, and keeps each for "
                           f"{self.kept_s:g} seconds; repeat the request later", errors.LIMIT)
         else:
-            return self.pending.setdefault(name, Pending(name, checksum))
+            return self.pending.setdefault(name, Pending(name, checksum, account))
         return None
 
     def end(self, pending: Pending, reply: Reply, has_run: bool) -> None:
         if has_run:
-            self.store(pending.name, (time.monotonic(), pending.checksum, *reply))
+            self.store(pending.name, (time.monotonic(), pending.checksum, pending.account, *reply))
         del self.pending[pending.name]
         if pending.send:
             pending.send(reply)
@@ -83,11 +93,10 @@ class Table:
         self.charge(name, entry, 1)
 
     def charge(self, name: Name, entry: Entry, sign: int) -> None:
-        change = sign * (ENTRY_BYTES + len(name[1]) + len(entry[2]))
-        token, token_bytes = self.tokens.pop(name[0], (name[0], 0))
+        change = sign * (ENTRY_BYTES + len(name[1]) + len(entry[3]))
         self.bytes += change
-        if token_bytes + change:
-            self.tokens[token] = token, token_bytes + change
+        if left := self.accounts.pop(entry[2], 0) + change:
+            self.accounts[entry[2]] = left
 
     def expire(self) -> None:
         oldest = time.monotonic() - self.kept_s
@@ -100,8 +109,8 @@ class Table:
     def saved(self) -> list[tuple[Name, Entry]]:
         """Times are relative, since a cold reboot resets the clock. It needs no lock."""
         now = time.monotonic()
-        entries = {**{name: (now, one.checksum, *LOST) for name, one in self.pending.items()
-                      if name not in self.stored}, **self.stored}
+        entries = {**{name: (now, one.checksum, one.account, *LOST)
+                      for name, one in self.pending.items()}, **self.stored}
         return sorted(((name, (entry[0] - now, *entry[1:])) for name, entry in entries.items()),
                       key=lambda pair: pair[1][0])
 

@@ -16,7 +16,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-    Saved = tuple[int, str, float, Any]  # a stored format: the arguments of `listen`, and the keys
+    # A stored format: the arguments of `listen`, and the keys. A closed port has no address.
+    Saved = tuple[int, str | None, float, Any]
 
 PORTS_MAX = 8
 MEMORY_SHARE = 8  # a port's keys take at most this part of the world's memory
@@ -132,16 +133,17 @@ def unlisten(number: int) -> None:
 
 
 def saved() -> list[Saved]:
-    return [(port.number, port.address, port.replies.kept_s, port.replies.saved())
-            for port in ports.values() if not port.is_closed]
+    return [(port.number, None if port.is_closed else port.address, port.replies.kept_s,
+             port.replies.saved()) for port in ports.values()]
 
 
-def restore(number: int, address: str, key_seconds: float, keys: Any) -> str:
+def restore(number: int, address: str | None, key_seconds: float, keys: Any) -> str:
     """Returns what the user must know. No request is read before the keys are back."""
     with server.instance().changed:
         problem = ""
         try:
-            listen(number, address, key_seconds)
+            if address is not None:
+                listen(number, address, key_seconds)
         except (OSError, ValueError, RuntimeError) as error:
             problem = f"{error}. Run eidolon.listen({number}) again when that is solved"
         port = port_of(number)

@@ -135,13 +135,16 @@ class Interface:
             raise self.unknown("method", name)
         return self.member(name)[1].__get__(self.target, self.kind)
 
-    def item(self, key: Any) -> object:
+    def item(self, key: Any, method: str) -> object:
         """For `rpc.item`. A URL has only text, so digits also select an item with an integer key."""
         mapping = self.target
         if not isinstance(mapping, Mapping) and not self.has_items():
             raise errors.Refusal(errors.NO_METHOD, f"a {self.kind.__name__} is not a mapping")
+        key, factory = key_in(mapping, hashable(key)), getattr(mapping, "default_factory", None)
+        if isinstance(factory, type) and not hasattr(factory, method) and key not in mapping:
+            raise self.unknown("item", key)  # and none is created for a call that must fail
         try:
-            item = mapping[key_in(mapping, hashable(key))]
+            item = mapping[key]
         except KeyError:
             raise self.unknown("item", key) from None
         check_item(item)

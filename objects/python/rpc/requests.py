@@ -304,7 +304,7 @@ class Request:
             params = turns.run_method(lambda: self.build(method, params))
         result = turns.run_method(lambda: apply(function, params))
         if isinstance(result, types.CoroutineType) and (is_users or is_async(function)):
-            result = await complete(result, self.turn, self.admit)
+            result = await self.complete(result, function)
         return result, False
 
     async def conclude(self, outcome: Outcome, params: Any) -> Any:
@@ -314,8 +314,17 @@ class Request:
             raise outcome.error
         if isinstance(outcome.result, types.CoroutineType) and access.interface_of(
                 self.target).is_users_method(self.method):
-            return await complete(outcome.result, self.turn, self.admit)
+            return await self.complete(outcome.result, getattr(type(self.target), self.method, None))
         return outcome.result
+
+    async def complete(self, coroutine: Coroutine[Any, Any, Any], function: object) -> Any:
+        try:
+            return await complete(coroutine, self.turn, self.admit)
+        except Refusal as refusal:
+            if is_async(function):
+                raise
+            raise Refusal(errors.UNSENDABLE, "the call has run, but its coroutine cannot: "
+                          f"{refusal}") from None
 
     def decode(self, params: Any, for_users_code: bool) -> Any:
         def of_token(token: str) -> object:
@@ -362,7 +371,7 @@ class Request:
         interface, key = access.interface_of(self.target), self.decode([key], False)[0]
         # A call that has had the item's turn meanwhile may have replaced it in a dict.
         for _ in range(1 + isinstance(self.target, dict)):
-            self.target = turns.run_method(lambda: interface.item(key))
+            self.target = turns.run_method(lambda: interface.item(key, method))
             self.turn = turns.turn_of(self.target)
             if not scheduler.claim(self.target):
                 raise Deferred
