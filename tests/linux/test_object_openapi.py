@@ -33,6 +33,8 @@ class Counter:
 class Gauge:
     def add(self, amount: str) -> str: return amount
 class Counters(dict[str, Counter]): pass
+class Gauges:
+    def __getitem__(self, key) -> "Gauge | None": pass
 class Shop:
     def part(self, part: Part) -> Part:
         """Returns it."""
@@ -86,8 +88,8 @@ class OpenApi(ObjectsTest):
     def evaluate(self, source):
         return json.loads(self.value(f"print(json.dumps({source}))"))
 
-    def document(self, target, permitted=None):
-        return self.evaluate(f"openapi.document('it', {target}, {permitted})")
+    def document(self, target, permitted=None, sampled="()"):
+        return self.evaluate(f"openapi.document('it', {target}, {permitted}, {sampled})")
 
     def test_a_body_fits_if_the_method_takes_it_and_so_does_the_result(self):
         document = self.document("root.shop")
@@ -118,7 +120,8 @@ class OpenApi(ObjectsTest):
     def test_a_mapping_has_the_methods_of_its_declared_or_present_items(self):
         self.assertEqual(list(self.document("Counters()", ["add", "clear"])["paths"]),
                          ["/it/clear", "/it/{key}/add"])
-        document = self.document("dict(a=Counter(), b=Gauge(), c=[])", ["add", "append"])
+        self.assertEqual(list(self.document("Gauges()")["paths"]), ["/it/{key}/add"])
+        document = self.document("{}", ["add", "append"], "[Counter, Gauge, list]")
         (path, item), = document["paths"].items()
         self.assertEqual((path, [fits(document, item["post"]["requestBody"], [value])
                                  for value in (1, "a", None)]),

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 Route = tuple[str | None, str]  # the key, and the method
 OPENAPI = "openapi.json"
-SAMPLED_ITEMS = 100  # whose classes have metrics beside their mapping's
+SAMPLED_ITEMS = 100  # whose classes count for a mapping's metrics and OpenAPI
 
 
 def names_in(path: str) -> list[str]:
@@ -113,6 +113,12 @@ def metrics_reply(classes: set[str], permits: Callable[[str], bool]) -> Reply:
     return text.encode("utf-8", "replace"), statuses.METRICS
 
 
+def sampled_classes(target: object) -> list[type]:
+    items = target._objects if isinstance(target, tree.Directory) else target
+    return list(map(type, itertools.islice(items.values() if isinstance(items, Mapping) else (),
+                                           SAMPLED_ITEMS)))
+
+
 def openapi_reply(path: str, route: Route, target: object, names: str | None) -> Reply:
     from _rpc import openapi
 
@@ -120,7 +126,8 @@ def openapi_reply(path: str, route: Route, target: object, names: str | None) ->
         raise statuses.Failure(405, f"call a method with POST. GET has only /metrics and "
                                f"/NAME/{OPENAPI}")
     permitted = None if names is None else names.split()
-    return codec.serialize(openapi.document("/".join(names_in(path)[:-1]), target, permitted)), 200
+    return codec.serialize(openapi.document("/".join(names_in(path)[:-1]), target, permitted,
+                                            sampled_classes(target))), 200
 
 
 def document(reference: references.Reference, path: str) -> Reply:
@@ -128,10 +135,7 @@ def document(reference: references.Reference, path: str) -> Reply:
     def make() -> Reply:
         if path != "/metrics":
             return openapi_reply(path, route_to(target, path), target, reference.names)
-        items = target._objects if isinstance(target, tree.Directory) else target
-        sample = itertools.islice(items.values() if isinstance(items, Mapping) else (),
-                                  SAMPLED_ITEMS)
-        return metrics_reply({metrics.name_of(type(one)) for one in (target, *sample)},
+        return metrics_reply(set(map(metrics.name_of, (type(target), *sampled_classes(target)))),
                              lambda name: reference.permits(name) or reference.permits("rpc.metrics"))
 
     target = reference.target

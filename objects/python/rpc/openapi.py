@@ -5,18 +5,15 @@ from __future__ import annotations
 
 import enum
 import inspect
-import itertools
 import types
 import typing
 from collections import abc, defaultdict
-from dataclasses import MISSING, fields as fields_of
 from typing import Any
 from urllib.parse import quote
 
 from _rpc import access, building, client, codec, limits, models, records, signatures, turns
 
 Json = dict[str, Any]
-SAMPLED_ITEMS = 100  # of a mapping that does not declare their class
 ANNOTATIONS = 20_000  # that a document expands; each further one permits any value
 STRING = {"type": "string"}
 PLAIN = {bool: "boolean", int: "integer", float: "number", str: "string", building.NONE: "null"}
@@ -128,8 +125,8 @@ class Schemas:
         elif issubclass(cls, tuple):
             needed = {name: name not in cls._field_defaults for name in cls._fields}
         else:
-            needed = {one.name: one.init and one.default is one.default_factory is MISSING
-                      for one in fields_of(cls) if access.is_public(one.name)}
+            public, required = building.fields_of(cls)
+            needed = {one.name: one.name in required for one in public}
         keys = models.keywords_of(cls) if is_model and self.is_built else {}
         named = {keys.get(name, name): self.of(*hints.get(name, (Any, {})), outer)
                  for name in needed}
@@ -170,27 +167,28 @@ def interface_of_class(cls: type) -> access.Interface:
     return interface
 
 
-def item_classes(mapping: abc.Mapping[Any, Any]) -> list[type]:
-    """Those of users: as the mapping declares them, or else those of its first items."""
-    def of_users(hints: abc.Iterable[Any]) -> list[type]:
-        return [one for one in dict.fromkeys(hints)
-                if isinstance(one, type) and not access.is_library(one.__module__)]
-
-    hint = next((building.resolve(typing.get_args(base)[-1], building.names_of(cls))
-                 for cls in type(mapping).__mro__ for base in vars(cls).get("__orig_bases__", ())
-                 if len(typing.get_args(base)) == 2), Any)
+def item_classes(cls: type, sampled: abc.Iterable[type]) -> list[type]:
+    """Those of users: as `__getitem__` or a base such as `dict[str, Item]` declares them."""
+    getter = building.Parameters(interface_of_class(cls).member("__getitem__")[1], True, cls)
+    bases = [typing.get_args(one) for one in getattr(cls, "__orig_bases__", ())]
+    of_base = next((parts[1] for parts in bases if len(parts) == 2), Any)
+    hint = building.resolve(getter.hints.get("return", of_base),
+                            getter.names if getter.hints else building.names_of(cls))
     is_union = typing.get_origin(hint) in (typing.Union, types.UnionType)
-    return of_users(typing.get_args(hint) if is_union else [hint]) or of_users(
-        map(type, itertools.islice(mapping.values(), SAMPLED_ITEMS)))
+    declared, present = ([one for one in dict.fromkeys(hints)
+                          if isinstance(one, type) and not access.is_library(one.__module__)]
+                         for hints in (typing.get_args(hint) if is_union else [hint], sampled))
+    return (declared or present) if hasattr(cls, "__getitem__") else []
 
 
-def document(name: str, target: Any, permitted: abc.Container[str] | None = None) -> Json:
-    """`name` is the object's path without the first slash. Call it with the object's turn."""
+def document(name: str, target: Any, permitted: abc.Container[str] | None = None,
+             sampled: abc.Iterable[type] = ()) -> Json:
+    """`name` is the object's path without the first slash. `sampled` are classes of its items."""
     own = client.call(target, "rpc.describe", []) if type(target) is client.Proxy else (
         access.interface_of(target).describe(lambda method: True))
     places = [(f"/{quote(name)}", type(target), own["methods"])] + [
         (f"/{quote(name)}/{{key}}", cls, interface_of_class(cls).class_names()[0])
-        for cls in (item_classes(target) if isinstance(target, abc.Mapping) else [])]
+        for cls in item_classes(type(target), sampled)]
     schemas, found, paths = Schemas(), defaultdict(list), {}
     for place, cls, methods in places:
         for method in (one for one in methods if permitted is None or one in permitted):

@@ -9,8 +9,12 @@ import os
 import pathlib
 import random
 import shutil
+import subprocess
 import threading
+import time
+import uuid
 
+import c_objects
 import compat
 import earlier_releases
 import transcript
@@ -20,15 +24,19 @@ from sets import on_qemu, release, slow
 
 EXAMPLES = pathlib.Path(ROOT, "objects", "examples")
 CLIENTS, KILLS = 8, 10
+PATIENCE_S, ATTEMPTS = 0.2, 2000  # of a client; its patience grows with each attempt
 FIRST_NIGHT = datetime.date(2027, 5, 1)
 STAY = {"guest": "ann", "room": 1, "arrival": "2027-05-01"}
+LISTEN = "eidolon.listen(8080)\n"
+WITH_GATEWAY = "8bf6391"  # the last release whose example had gateway.py
 
 
-def post(address, token, body):
+def post(address, token, body, path="/", key=None, timeout_s=120):
     """Returns the status, and the JSON of the reply."""
-    connection = http.client.HTTPConnection(address, timeout=120)
+    connection = http.client.HTTPConnection(address, timeout=timeout_s)
     try:
-        connection.request("POST", "/", body, {"Authorization": f"Bearer {token}"})
+        connection.request("POST", path, body, {"Authorization": f"Bearer {token}",
+                                                **({"Idempotency-Key": key} if key else {})})
         reply = connection.getresponse()
         return reply.status, json.loads(reply.read() or "null")
     finally:
@@ -80,6 +88,49 @@ class Example(Case):
         self.assertEqual(post(address, token, request("confirm", 1))[1]["result"]["number"], 1)
         cluster.execute(f"import eidolon; eidolon.revoke({token!r})")
         self.assertEqual(post(address, token, request("confirm", 1))[0], 401)
+
+    @release
+    def test_the_port_and_its_keys_survive_moves_of_the_objects(self):
+        def reserve(room):
+            return post(address, token, json.dumps([{**STAY, "room": room}]), "/hotel/reserve",
+                        f"key {room}")
+
+        cluster = self.cluster(nodes=1, system="small")
+        address, token = self.serve(cluster)
+        replies = [reserve(1)]
+        for command in ("object", "upgrade", "--yes"), ("world", "reboot", "--cold"):
+            cluster.command(*command, timeout_s=600)
+            self.assertEqual([reserve(room + 1) for room in range(len(replies))], replies)
+            replies.append(reserve(len(replies) + 1))
+        self.assertEqual([reply["number"] for _, reply in replies], [1, 2, 3])
+
+    @release
+    def test_the_port_passes_calls_on_to_a_server_in_c(self):
+        cluster = self.cluster(nodes=1, system="small")
+        address, _ = self.serve(cluster)
+        c_objects.install(cluster, c_objects.COUNTER)
+        c_objects.serve(cluster, "counter", "/counter")
+        token = json.loads(cluster.command("call", "/counter", "rpc.grant", '["add"]'))["$ref"]
+        self.assertEqual([post(address, token, "[5]", "/counter/add", key) for key in "aab"],
+                         [(200, 5), (200, 5), (200, 10)])
+        self.assertEqual([post(address, token, body, path)[0] for path, body in (
+            ("/hotel/add", "[1]"), ("/counter/rpc.get", '["count"]'), ("/counter/add", '["1"]'))],
+            [404, 403, 400])
+
+    @release
+    @earlier_releases.needs(WITH_GATEWAY)
+    def test_the_gateway_of_an_earlier_manual_still_works(self):
+        cluster = self.cluster(nodes=1, system="small")
+        self.edit("main.py", LISTEN, "")
+        address, token = self.serve(cluster)
+        for name, place in ("gateway.py", "/srv/"), ("gateway.service", "/etc/systemd/system/"):
+            self.project.with_name(name).write_bytes(subprocess.check_output(
+                ["git", "-C", ROOT, "show", f"{WITH_GATEWAY}:objects/examples/booking/{name}"]))
+            cluster.command("put", self.project.with_name(name), "--to", place)
+        cluster.command("shell", "--", "systemctl", "enable", "--now", "gateway")
+        wait_until(lambda: ":1F90 " in cluster.command("shell", "--", "cat", "/proc/net/tcp"),
+                   "the gateway listens")
+        self.assertEqual(post(address, token, request("reserve", STAY))[1]["result"]["number"], 1)
 
     @release
     def test_only_a_deployment_takes_an_undo_point_which_undoes_it(self):
@@ -179,40 +230,41 @@ class Client(threading.Thread):
         super().__init__(daemon=True)
         self.address, self.token, self.random = address, token, random.Random(number)
         self.confirmed, self.reserved, self.faults = [], [], []
-        self.clients, self.conflicts = clients, 0
-        self.may_be_refused = False
+        self.clients, self.counts = clients, collections.Counter()
         self.ends = threading.Event()
 
-    def call(self, method, *params):
-        """None: the service is down, and it is unknown whether the method has run."""
-        may_be_refused = self.may_be_refused
-        try:
-            status, reply = post(self.address, self.token, request(method, *params))
-        except (OSError, http.client.HTTPException) as error:
-            status, reply = error, None
-        if status != 200:
-            if not may_be_refused and not self.may_be_refused:
-                self.faults.append(status)
-            self.ends.wait(0.2)
-        elif "error" in reply and not any(words in reply["error"]["message"]
-                                          for words in ("is taken", "has expired")):
-            self.faults.append(reply)
+    def call(self, method, argument):
+        """It gives up when a reply is late, drops some replies, and repeats with the same key."""
+        key, replies = str(uuid.uuid4()), []
+        for attempt in range(ATTEMPTS):
+            try:
+                reply = post(self.address, self.token, json.dumps([argument]), f"/hotel/{method}",
+                             key, PATIENCE_S * self.random.random() * (attempt + 1))
+            except (OSError, http.client.HTTPException) as error:
+                self.counts["late" if isinstance(error, TimeoutError) else "cut off"] += 1
+                time.sleep(PATIENCE_S * (not isinstance(error, TimeoutError)))
+                continue
+            replies.append(reply)
+            if self.random.randrange(4):
+                break
+            self.counts["dropped"] += 1
+        status, reply = replies[-1] if replies else (0, "no reply")
+        if status not in (200, 422) or replies.count(replies[0]) < len(replies):
+            self.faults.append(replies)
+        self.counts["refused"] += status == 422
         return reply if status == 200 else None
 
     def run(self):
         while not self.ends.is_set():
             night = sum(len(one.confirmed) for one in self.clients) // 3 + self.random.randrange(3)
-            reply = self.call("reserve", {
+            reservation = self.call("reserve", {
                 "guest": self.name, "room": self.random.randint(1, 10),
                 "arrival": str(FIRST_NIGHT + datetime.timedelta(night)),
                 "nights": self.random.randint(1, 2)})
-            if reply is None or "error" in reply:
-                self.conflicts += reply is not None
-                continue
-            self.reserved.append(reply["result"]["number"])
-            if self.random.randrange(3):
-                reply = self.call("confirm", reply["result"]["number"])
-                self.confirmed += [reply["result"]] if reply and "result" in reply else []
+            if reservation:
+                self.reserved.append(reservation["number"])
+                if self.random.randrange(3) and self.call("confirm", reservation["number"]):
+                    self.confirmed.append(reservation)
 
 
 @on_qemu
@@ -252,12 +304,8 @@ class Proof(Case):
 
     def reboot_cold(self):
         self.cluster.wait_ok()
-        for client in self.clients:
-            client.may_be_refused = True
         self.cluster.command("world", "reboot", "--cold", timeout_s=900)
         self.await_bookings()
-        for client in self.clients:
-            client.may_be_refused = False
 
     def test_eight_clients_book_through_kills_deployments_and_a_cold_reboot(self):
         self.cluster = cluster = self.enterContext(WatchedCluster(3, system="small"))
@@ -297,14 +345,16 @@ class Proof(Case):
         numbers = sorted([*stored, *map(abs, expired)])
         self.assertEqual(numbers, list(range(1, cluster.evaluate(
             "next(__import__('hotel').numbers)"))))
-        reserved = [number for client in self.clients for number in client.reserved]
-        self.assertEqual(len(reserved), len(set(reserved)))
+        # A reservation that was made twice, or whose client never learnt of it, would be missing.
+        self.assertEqual(sorted(number for client in self.clients for number in client.reserved),
+                         numbers)
         self.assertEqual([sign for sign, _ in itertools.groupby(one > 0 for one in expired)],
                          [True, False])
         self.assertEqual(cluster.evaluate("list({one.cents for one in root.hotel.rooms.values()})"),
                          [8000])
-        print(f"{len(confirmed)} confirmed, {len(expired)} expired, "
-              f"{sum(client.conflicts for client in self.clients)} conflicts")
+        counts = sum((client.counts for client in self.clients), collections.Counter())
+        self.assertEqual(set(counts), {"late", "cut off", "dropped", "refused"})
+        print(f"{len(confirmed)} confirmed, {len(expired)} expired; requests: {dict(counts)}")
 
 
 @release
@@ -314,6 +364,7 @@ class PreviousApplication(Case):
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=earlier_releases.previous().commit)
         self.edit("hotel.py", 'application("hotel")', "application()")
+        self.edit("main.py", LISTEN, "")
         cluster.old.command("run", self.project / "main.py")
         cluster.old.command("call", "/hotel", "reserve", json.dumps(STAY))
         cluster.command("upgrade", timeout_s=600)
