@@ -307,6 +307,10 @@ class Proof(Case):
         self.cluster.command("world", "reboot", "--cold", timeout_s=900)
         self.await_bookings()
 
+    def upgrade_objects(self):
+        self.cluster.command("object", "upgrade", "--yes", timeout_s=900)
+        self.await_bookings()
+
     def test_eight_clients_book_through_kills_deployments_and_a_cold_reboot(self):
         self.cluster = cluster = self.enterContext(WatchedCluster(3, system="small"))
         cluster.start()
@@ -319,7 +323,7 @@ class Proof(Case):
             self.addCleanup(client.ends.set)
         self.await_bookings()
         events = {1: self.deploy_conversion, 3: self.fail_to_deploy, 5: self.reboot_cold,
-                  7: self.deploy_new_alarm}
+                  7: self.deploy_new_alarm, 8: self.upgrade_objects}
         for number in range(KILLS):
             self.kill_leader()
             events.get(number, self.await_bookings)()

@@ -72,7 +72,7 @@ class Clients(Shared, Hotel):
 
     def check_program(self, *command):
         replies = json.loads(output(*command, self.url, self.token).stdout)
-        self.assertEqual([(status, reply.get("stay", {}).get("guest")) for status, reply in replies],
+        self.assertEqual([(status, one.get("stay", {}).get("guest")) for status, one in replies],
                          [(200, "zo\xeb"), (422, None), (200, "zo\xeb")])
 
     def test_requests_keeps_its_connection_and_sends_chunks(self):
@@ -90,29 +90,29 @@ class Clients(Shared, Hotel):
 
     def test_the_manuals_proxy_gives_tls(self):
         def is_listening():
-            self.assertIsNone(proxy.poll(), (folder / "log").read_text())
+            self.assertIsNone(proxy.poll(), (place / "log").read_text())
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
-        folder, (usr, begin) = pathlib.Path(self.folder()), unpacked.programs("caddy")
+        place, (usr, begin) = pathlib.Path(self.folder()), unpacked.programs("caddy")
         recipe, = re.findall(r"```caddyfile\n(.*?)```",
                              pathlib.Path(ROOT, "docs/object-applications.md").read_text(), re.S)
         host = recipe.split()[0]
         with socket.create_server(("127.0.0.1", 0)) as reserved:
             port = reserved.getsockname()[1]
         output("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", f"/CN={host}",
-               "-addext", f"subjectAltName=DNS:{host}", "-keyout", folder / "key.pem",
-               "-out", folder / "cert.pem")
+               "-addext", f"subjectAltName=DNS:{host}", "-keyout", place / "key.pem",
+               "-out", place / "cert.pem")
         # These options only keep it on loopback, and away from other ports and hosts.
-        (folder / "Caddyfile").write_text(
+        (place / "Caddyfile").write_text(
             f"{{\nadmin off\nauto_https off\ndefault_bind 127.0.0.1\nhttps_port {port}\n}}\n"
-            + recipe.replace("/etc/caddy", str(folder)).replace("127.0.0.1:8080", self.address))
+            + recipe.replace("/etc/caddy", str(place)).replace("127.0.0.1:8080", self.address))
         proxy = self.enterContext(subprocess.Popen(
-            [*begin, f"{usr}/bin/caddy", "run"], cwd=folder, env={"HOME": str(folder)},
-            stderr=self.enterContext(open(folder / "log", "w"))))
+            [*begin, f"{usr}/bin/caddy", "run"], cwd=place, env={"HOME": str(place)},
+            stderr=self.enterContext(open(place / "log", "w"))))
         self.addCleanup(proxy.kill)
         wait_until(is_listening, "Caddy listens")
-        way = (f"https://{host}/hotel/reserve", "--cacert", folder / "cert.pem",
+        way = (f"https://{host}/hotel/reserve", "--cacert", place / "cert.pem",
                "--connect-to", f"::127.0.0.1:{port}", "-H", "Idempotency-Key: 1")
         first = self.curl(stay(7), *way)
         self.assertEqual((first[0]["stay"]["room"], first[1]), (7, ["200"]))
