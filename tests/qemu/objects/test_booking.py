@@ -47,6 +47,17 @@ def request(method, *params):
     return json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}, indent=1)
 
 
+def upgrade_objects(cluster):
+    """Without its manifest, the world's Python counts as an earlier one."""
+    cluster.command("shell", "--", "rm", "/usr/lib/eidolon/python/manifest")
+    assert "eidolon rewind" in cluster.command("object", "upgrade", "--yes", timeout_s=900)
+
+
+def reboot_cold(cluster):
+    cluster.wait_ok()
+    cluster.command("world", "reboot", "--cold", timeout_s=900)
+
+
 class Case(TestCase):
     def setUp(self):
         self.project = pathlib.Path(shutil.copytree(EXAMPLES / "booking",
@@ -98,8 +109,8 @@ class Example(Case):
         cluster = self.cluster(nodes=1, system="small")
         address, token = self.serve(cluster)
         replies = [reserve(1)]
-        for command in ("object", "upgrade", "--yes"), ("world", "reboot", "--cold"):
-            cluster.command(*command, timeout_s=600)
+        for move in upgrade_objects, reboot_cold:
+            move(cluster)
             self.assertEqual([reserve(room + 1) for room in range(len(replies))], replies)
             replies.append(reserve(len(replies) + 1))
         self.assertEqual([reply["number"] for _, reply in replies], [1, 2, 3])
@@ -302,15 +313,6 @@ class Proof(Case):
         for name, text in files.items():
             (self.project / name).write_text(text)
 
-    def reboot_cold(self):
-        self.cluster.wait_ok()
-        self.cluster.command("world", "reboot", "--cold", timeout_s=900)
-        self.await_bookings()
-
-    def upgrade_objects(self):
-        self.cluster.command("object", "upgrade", "--yes", timeout_s=900)
-        self.await_bookings()
-
     def test_eight_clients_book_through_kills_deployments_and_a_cold_reboot(self):
         self.cluster = cluster = self.enterContext(WatchedCluster(3, system="small"))
         cluster.start()
@@ -322,11 +324,13 @@ class Proof(Case):
             client.start()
             self.addCleanup(client.ends.set)
         self.await_bookings()
-        events = {1: self.deploy_conversion, 3: self.fail_to_deploy, 5: self.reboot_cold,
-                  7: self.deploy_new_alarm, 8: self.upgrade_objects}
+        events = {1: self.deploy_conversion, 3: self.fail_to_deploy,
+                  5: lambda: reboot_cold(cluster), 7: self.deploy_new_alarm,
+                  8: lambda: upgrade_objects(cluster)}
         for number in range(KILLS):
             self.kill_leader()
-            events.get(number, self.await_bookings)()
+            events.get(number, lambda: None)()
+            self.await_bookings()
         for client in self.clients:
             client.ends.set()
         for client in self.clients:

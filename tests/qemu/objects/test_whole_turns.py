@@ -90,6 +90,8 @@ class EarlierApplication(Case):
         project = shutil.copytree(examples / "booking", os.path.join(self.folder(), "booking"))
         hotel = pathlib.Path(project, "hotel.py")
         hotel.write_text(hotel.read_text().replace('application("hotel")', "application()"))
+        main = pathlib.Path(project, "main.py")
+        main.write_text(main.read_text().replace("eidolon.listen(8080)", ""))
         cluster = compat.released_cluster(self, "--nodes", 1, "--system", "small",
                                           release=RELEASE_0_17)
         cluster.old.command("run", f"{project}/main.py")
