@@ -257,7 +257,7 @@ static PyMethodDef functions[] = {
     {"name_calls_thread", name_calls_thread, METH_NOARGS, NULL},
     {"serve_calls", entrance_serve, METH_O, NULL},
     {"relieve", relief_ask, METH_NOARGS, NULL},
-    {"unrelieved", _PyCFunction_CAST(relief_call_unrelieved), METH_FASTCALL, NULL},
+    {"leads", relief_tell_leads, METH_NOARGS, NULL},
     {"appear_as", entrance_appear_as, METH_O, NULL},
     {"read_head", heads_read, METH_O, NULL},
     {"read_chunks", heads_read_chunks, METH_VARARGS, NULL},

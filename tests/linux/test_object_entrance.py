@@ -118,10 +118,29 @@ class Both(ObjectsTest):
 
 
 class Entrance(ObjectsTest):
+    def test_calls_that_have_waited_run_in_order_and_never_reach_rpc(self):
+        self.value("""
+            from _rpc.scheduler import pool
+            gate, order = threading.Event(), []
+            Account.note = lambda self, number: gate.wait() and order.append(number)
+            class Others:
+                def count(self): return len(pool.started) + len(pool.waiting) - 1
+            root.others = Others()""")
+        self.value(COUNTING)
+        caller = self.start("""
+            others, held = Raw("/others"), []
+            for number in range(20):
+                while others("count") < number: pass
+                held.append(Raw("/acct").send("note", number))
+            print([raw.reply() for raw in held] == [None] * 20)""")
+        self.until("len(pool.waiting) == 19")
+        self.value("gate.set()")
+        self.assertEqual(self.finish(caller), "True")
+        self.prints("print(order == list(range(20)), answered)", "True []")
+
     def test_a_common_call_never_reaches_rpc(self):
         self.value(SUBJECT.format(declaration="eidolon.application()") + "root.inside = Subject()"
-                   + COUNTING + "from _rpc import limits; limits.SLOW_S, slow_s = 99, limits.SLOW_S")
-        self.addCleanup(self.value, "limits.SLOW_S = slow_s")
+                   + COUNTING)
         self.gives("""
             raw = Raw("/inside")
             print(raw("typed", 1, 2), raw("record", {"guest": {"name": "a"}, "day": "2027-01-02"})[1])

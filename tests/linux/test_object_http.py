@@ -283,6 +283,18 @@ class Keys(HttpTest):
             eidolon.listen(8080)""")
         self.assertEqual(self.connect(self.shop.token)("/shop/add", key="k"), (200, 1))
 
+    def test_a_move_gives_up_only_the_keys_of_calls_that_have_begun(self):
+        self.shop.send(self.shop.request("/shop/wait", key="begun"))
+        self.until("root.shop.count")
+        self.value("from _sessions import ports; from _rpc import scheduler\n"
+                   "pause = scheduler.paused(); pause.__enter__(); None")
+        queued = self.connect("").send(self.shop.request("/shop/open", key="queued"))
+        self.until("scheduler.pool.waiting")
+        self.prints("print([(name[1], entry[-1]) for name, entry in ports.saved()[0][3]\n"
+                    "       if name[1] in ('begun', 'queued')]); pause.__exit__(None, None, None); None",
+                    "[('begun', 500)]")
+        self.assertEqual([queued.reply(), self.shop.reply()], [(200, None), (200, 1)])
+
     def test_a_repetition_waits_for_the_call_in_progress(self):
         request = self.shop.request("/shop/wait", key="k")
         self.shop.send(request)

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import _thread
 import json.encoder
+import os
+import select
 import time
 import types
 
 import _world
 from _rpc import codec, errors, limits, plans, references, requests, scheduler, server, turns
 
-from _sessions import folders
+from _sessions import folders, session
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,49 +23,49 @@ if TYPE_CHECKING:
 
 write = json.encoder.c_make_encoder(  # type: ignore[attr-defined]
     None, None, json.encoder.encode_basestring, None, ":", ",", False, False, False)
+granted: list[scheduler.Call] = []  # they have waited, and have their turns now
+bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)  # wakes the leader
 
 
 def begin(connection: Any, message: Any, thread: int) -> Begun | None:
-    """Takes the turn. None: the request is with the scheduler, or has been answered."""
-    connection.used = time.monotonic()
-    if connection.is_http and not connection.prepare():
+    """Takes the turn, unless it has waited for it. None: the request waits, or has been answered."""
+    connection.used, call = time.monotonic(), scheduler.current()
+    if call is None and connection.is_http and not connection.prepare():
         return None
-    known, changes = plans.known, scheduler.pool.changes
+    known, changes, plan = plans.known, scheduler.pool.changes, None
     try:
-        aim = connection.aim(message)
-        if aim is not None:
-            target, reference, method, params, _, _, is_item, takes_records = aim
+        if (aim := connection.aim(message)) is not None:
+            target, _, method, params, _, _, is_item, takes_records = aim
             plan = known.by_method.get((id(type(target)), method))
             if plan is None or not plan.is_current(method):
                 plan = known.make(target, method)
     except Exception:
-        aim = None  # rpc will meet it again, and report it
-    if aim is None or plan is None or plan.series.slow_runs >= limits.SLOW_RUNS or (
-            is_item and not plan.may_be_item):
-        return connection.submit()  # type: ignore[no-any-return]
-    call = scheduler.Call(connection.user, connection.run, connection.answer)
-    call.target_id, call.key, call.programs = id(target), id(plan.turn or target), plan.programs
-    call.native_thread = thread
-    if not scheduler.begin_here(call, _world.unrelieved):
-        return connection.submit()  # type: ignore[no-any-return]
-    has_records = plan.turn is not None
-    if (known is not plans.known or folders.copies is not None  # control loops need `run_method`
-            or takes_records is not None and takes_records is not has_records
-            or changes != scheduler.pool.changes and not still_aims(connection, message, target)):
+        plan = None  # rpc will meet it again, and report it
+    if plan is None or is_item and not plan.may_be_item:
+        return conclude(connection) if call else connection.submit()
+    key, has_records = id(plan.turn or target), plan.turn is not None
+    if call is None:
+        call = scheduler.Call(connection.user, connection.run, connection.answer)
+        call.key, call.programs, call.native_thread = key, plan.programs, thread
+        call.start = grant
+        try:
+            if not scheduler.begin_here(call):
+                return None
+        except errors.Refusal as refusal:
+            return connection.answer(refusal)
+        if changes != scheduler.pool.changes or known is not plans.known:
+            return begin(connection, message, thread)  # another turn has come in between
+    if (call.key != key or call.programs != plan.programs or folders.copies is not None
+            or takes_records is not None and takes_records is not has_records):
         return conclude(connection)
+    call.target_id = id(target)
     turns.enter(plan.programs[0])
+    if plan.series.slow_runs >= limits.SLOW_RUNS:
+        _world.relieve()
     fields, encode = (None, plans.encode_for_python) if takes_records else (
         (known.fields, known.encode_record) if has_records else (None, plans.encode))
     return (target, plan.function, plan.positional, plan.named, params, fields, encode, aim, plan,
             time.monotonic())
-
-
-def still_aims(connection: Any, message: Any, target: object) -> bool:
-    """The call that had the turn may have revoked the token, or replaced the object."""
-    try:
-        return connection.aim(message)[0] is target
-    except Exception:
-        return False
 
 
 def end(connection: Any, begun: Begun, result: object) -> bytes | None:
@@ -110,6 +113,56 @@ def recover(connection: Any, error: BaseException) -> None:
     time.sleep(server.SHORTAGE_S)
 
 
+# --- Calls that have waited
+
+
+def wake() -> None:
+    if not _world.leads() and os.getpid() == session.INTERPRETER:
+        os.eventfd_write(bell, 1)
+
+
+def grant(call: scheduler.Call) -> None:
+    """It has its turn. In a thread of the pool it would be so slow that the queue never ends."""
+    granted.append(call)
+    wake()
+
+
+def take_granted(thread: int) -> object:
+    call = scheduler.pool.by_thread[_thread.get_ident()] = granted.pop(0)
+    call.native_thread = thread
+    return call.run.__self__  # type: ignore[attr-defined]
+
+
+def submit(connection: Any) -> None:
+    """The entrance cannot run it, as when no thread could take over."""
+    if (call := scheduler.current()) is not None:
+        call.start, call.is_deferred = None, True
+        scheduler.finish(False)
+    elif connection.prepare():
+        connection.submit()
+
+
+# --- The start
+
+
+def forget_plans() -> None:
+    """The leader keeps the modules of its last call as long as the plans, since changing them costs
+    more pages than a call."""
+    had_plans = bool(plans.known.by_method)
+    plans.forget()
+    if had_plans:
+        wake()
+
+
+def leave_modules() -> None:
+    turns.enter(None)
+
+
+def on_bell() -> None:
+    os.eventfd_read(bell)
+    leave_modules()
+
+
 def start(running: Any) -> None:
     def handle(descriptor: int) -> object:
         running.handle(descriptor)
@@ -122,10 +175,10 @@ def start(running: Any) -> None:
     hooks = types.SimpleNamespace(
         poll=running.poll, connections=running.connections, acquire=running.changed.acquire,
         release=running.changed.release, start_thread=start_thread, handle=handle,
-        catch_up=lambda: references.table and references.catch_up(),
-        submit=lambda connection: connection.prepare() and connection.submit(),
-        scan=codec.decoder.scan_once, begin=begin, end=end, conclude=conclude,
-        recover=recover, rest=lambda: turns.enter(None))
-    running.start_call = due.append
-    vars(turns).update(before_waiting=_world.relieve, forget_plans=plans.forget)
+        catch_up=lambda: references.table and references.catch_up(), submit=submit,
+        granted=granted, take_granted=take_granted, scan=codec.decoder.scan_once, begin=begin,
+        end=end, conclude=conclude, recover=recover, leave=leave_modules)
+    running.start_call, running.handlers[bell] = due.append, on_bell
+    running.poll.register(bell, select.EPOLLIN)
+    vars(turns).update(before_waiting=_world.relieve, forget_plans=forget_plans)
     start_thread()

@@ -18,7 +18,7 @@
 /* Attributes of the hooks, and of a connection. */
 #define HOOKS(DO)                                                                                \
     DO(poll) DO(connections) DO(acquire) DO(release) DO(start_thread) DO(catch_up) DO(handle)    \
-    DO(submit) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) DO(rest)
+    DO(submit) DO(granted) DO(take_granted) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) DO(leave)
 #define NAMES(DO) \
     DO(is_idle) DO(is_busy) DO(is_http) DO(input) DO(line) DO(head) DO(deliver) DO(descriptor)
 #define MEMBER(name) PyObject *name;
@@ -244,10 +244,9 @@ static void answer(PyObject *connection)
 
 /* --- Waiting ---------------------------------------------------------------------------------- */
 
-/* The desktop shows what calls have changed. */
-static void rest(void)
+/* It shows what calls have changed. */
+static void wake_desktop(void)
 {
-    drop(PyObject_CallNoArgs(hooks.rest));
     (void)ask(PYTHON_POKE, 0, NULL, 0);
 }
 
@@ -255,7 +254,7 @@ static void rest(void)
 static void await_events(void)
 {
     if (relief_rest())
-        rest();
+        wake_desktop();
     PyThreadState *thread = PyEval_SaveThread();
     const int count = epoll_wait(poll_file, ready, ENTRANCE_EVENTS_MAX, -1);
     if (count < 0 && errno != EINTR)
@@ -281,12 +280,16 @@ static void lead(void)
 {
     bool has_caught_up = false;
     while (relief_leads() && !is_forked) {
-        if (ready_next == ready_count) {
+        PyObject *connection = NULL;
+        if (PyList_GET_SIZE(hooks.granted) > 0) {
+            connection = PyObject_CallOneArg(hooks.take_granted, native_thread);
+            drop(Py_XNewRef(connection));
+        } else if (ready_next < ready_count) {
+            connection = take_event(ready[ready_next++].data.fd);
+        } else {
             await_events();
             has_caught_up = false;
-            continue;
         }
-        PyObject *connection = take_event(ready[ready_next++].data.fd);
         if (connection == NULL)
             continue;
         has_caught_up = has_caught_up || catch_up();
@@ -314,12 +317,13 @@ static bool install(PyObject *given)
 PyObject *entrance_serve(PyObject *module, PyObject *given)
 {
     (void)module;
-    if (hooks.rest == NULL && !install(given))
+    if (hooks.leave == NULL && !install(given))
         return PyErr_Occurred() ? NULL : PyErr_NoMemory();
     native_thread = PyLong_FromLong(gettid());
     for (bool is_new = true; !is_forked && relief_await_lead(is_new); is_new = false) {
         lead();
-        rest();
+        drop(PyObject_CallNoArgs(hooks.leave));
+        wake_desktop();
     }
     Py_CLEAR(native_thread);
     Py_RETURN_NONE;

@@ -102,13 +102,8 @@ PyObject *relief_ask(PyObject *module, PyObject *none)
     Py_RETURN_NONE;
 }
 
-PyObject *relief_call_unrelieved(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
+PyObject *relief_tell_leads(PyObject *module, PyObject *none)
 {
-    (void)module;
-    if (count < 1)
-        return PyErr_Format(PyExc_TypeError, "a function is called, with its arguments");
-    relief_end_call();
-    PyObject *result = PyObject_Vectorcall(arguments[0], arguments + 1, (size_t)count - 1, NULL);
-    relief_begin_call();
-    return result;
+    (void)module, (void)none;
+    return PyBool_FromLong(relief_leads());
 }

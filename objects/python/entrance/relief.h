@@ -32,7 +32,7 @@ bool relief_rest(void);
 /* relieve(): if the calling thread leads, another takes over at once. */
 PyObject *relief_ask(PyObject *module, PyObject *none);
 
-/* unrelieved(function, *arguments): call it, and keep the lead however long it takes. */
-PyObject *relief_call_unrelieved(PyObject *module, PyObject *const *arguments, Py_ssize_t count);
+/* leads(): relief_leads. */
+PyObject *relief_tell_leads(PyObject *module, PyObject *none);
 
 #endif

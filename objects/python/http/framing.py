@@ -216,11 +216,15 @@ class Connection(server.Connection):
         try:
             with self.server.changed:
                 self.pending = self.port.replies.begin(head[TOKEN], head[KEY], head[PATH],
-                                                       self.line, self.send)
+                                                       self.line, self)
                 return self.pending is not None  # after a reply, the next request may set it
         except Failure as failure:
             self.fail(failure)
             return False
+
+    def has_begun(self) -> bool:
+        return self.is_awaiting or any(getattr(call.run, "__self__", None) is self
+                                       for call in list(scheduler.pool.started))
 
     def aim(self, message: Any) -> requests.Aim | None:
         if self.head[VERB] != "POST":

@@ -19,6 +19,7 @@ from _sessions.statuses import Failure, failure_reply
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import Any
 
     from _sessions.statuses import Reply
 
@@ -41,8 +42,9 @@ def account_of(token: str) -> str:
 
 
 class Pending:
-    def __init__(self, name: Name, checksum: int, account: str) -> None:
+    def __init__(self, name: Name, checksum: int, account: str, caller: Any) -> None:
         self.name, self.checksum, self.account = name, checksum, account
+        self.caller = caller
         self.send: Callable[[Reply], None] | None = None  # of a repetition that waits
 
 
@@ -55,9 +57,8 @@ class Table:
         self.bytes = 0
         self.accounts: dict[str, int] = {}  # their bytes
 
-    def begin(self, token: str, key: str, path: str, body: bytes,
-              send: Callable[[Reply], None]) -> Pending | None:
-        """None: `send` gets the first request's reply, now or later. Raises Failure."""
+    def begin(self, token: str, key: str, path: str, body: bytes, caller: Any) -> Pending | None:
+        """None: `caller.send` gets the first request's reply, now or later. Raises Failure."""
         if len(key) > KEY_CHARACTERS:
             raise Failure(400, f"an Idempotency-Key has at most {KEY_CHARACTERS} characters")
         self.expire()
@@ -68,16 +69,16 @@ class Table:
             raise Failure(422, "this Idempotency-Key was used with another path or body; "
                           "give each request a key of its own")
         if entry:
-            send(entry[3:])
+            caller.send(entry[3:])
         elif pending:
-            earlier, pending.send = pending.send, send
+            earlier, pending.send = pending.send, caller.send
             if earlier:
                 earlier(failure_reply(Failure(409, "a later request waits for this key's reply")))
         elif self.bytes >= self.bytes_max or 2 * self.accounts.get(account, 0) >= self.bytes_max:
             raise Failure(429, f"the table of Idempotency-Keys is full, and keeps each for "
                           f"{self.kept_s:g} seconds; repeat the request later", errors.LIMIT)
         else:
-            return self.pending.setdefault(name, Pending(name, checksum, account))
+            return self.pending.setdefault(name, Pending(name, checksum, account, caller))
         return None
 
     def end(self, pending: Pending, reply: Reply, has_run: bool) -> None:
@@ -107,10 +108,12 @@ class Table:
             self.charge(name, self.stored.pop(name), -1)
 
     def saved(self) -> list[tuple[Name, Entry]]:
-        """Times are relative, since a cold reboot resets the clock. It needs no lock."""
+        """Times are relative, since a cold reboot resets the clock. It needs no lock.
+
+        A call that only waits for its turn has not run, so its key is free after the move."""
         now = time.monotonic()
         entries = {**{name: (now, one.checksum, one.account, *LOST)
-                      for name, one in self.pending.items()}, **self.stored}
+                      for name, one in self.pending.items() if one.caller.has_begun()}, **self.stored}
         return sorted(((name, (entry[0] - now, *entry[1:])) for name, entry in entries.items()),
                       key=lambda pair: pair[1][0])
 

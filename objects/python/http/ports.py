@@ -5,6 +5,7 @@ from __future__ import annotations
 import _socket
 import math
 import os
+import select
 import time
 
 import _world
@@ -89,8 +90,8 @@ def port_of(number: int) -> Port:
     global timer
     if timer < 0:
         timer = _world.set_timer(timer, 0)
-        server.instance().timers[timer] = look_for_slow_clients
-        server.instance().poll.register(timer)
+        server.instance().handlers[timer] = look_for_slow_clients
+        server.instance().poll.register(timer, select.EPOLLIN)
         os.register_at_fork(after_in_child=ports.clear)
     for port in list(ports.values()):
         port.replies.expire()

@@ -7,7 +7,7 @@
 3. A call that waits for its turn holds no thread.
 4. An event loop (`loops`) is a call that never ends, on a thread outside the pool. It never runs
    beside another call with its key, and resumes after those that have asked before it.
-5. A call that `begin_here` has started in its caller's thread counts like any other."""
+5. A call in a thread of the entrance (`begin_here`) counts like any other."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Call:
     programs: tuple[object, ...] = (None,)  # of its object, and of the Turn
     native_thread = 0
     is_running = is_deferred = is_loop = False
-    is_slow = False  # `begin_here` has waited for it in vain
+    start: Callable[[Call], None] | None = None  # finds it a thread, in place of the pool
     is_stepping = False  # a loop that runs its callbacks
     is_idle = False  # a loop that is between its steps, and owes no caller a reply
     ticket = 0  # its place in line while it waits to resume
@@ -76,7 +76,6 @@ class Pool:
         self.idle_threads = 0
         self.has_timer = False
         self.changes = 0  # grows whenever a call ends or gives up its turn
-        self.patient = 0  # threads that wait in `begin_here`
         self.pauses: list[Pause] = []
         self.tickets = itertools.count(1)
 
@@ -107,32 +106,31 @@ def claim(target: object, is_limited: bool = True) -> bool:
         if before != (call.key, call.programs):
             call.is_running = False
             call.is_running = is_free(call)
-            refused = dispatch() if before[0] else []  # it has left another turn
-        is_claimed = call.is_running
-    refuse_all(refused)
-    with pool.changed:
-        if not is_claimed:
-            limit = limits.quota_of(call.user).queued_calls
-            if is_limited and limit <= sum(
-                    (other.key, other.user) == (call.key, call.user) for other in pool.waiting):
-                raise errors.Refusal(errors.LIMIT, f"{limit} calls of yours wait for this object")
+            refused = dispatch() if before[0] and call.is_running else []  # it has left a turn
+        if not call.is_running:
+            if is_limited:
+                check_queue(call)
             call.is_deferred = True
             return False
+    refuse_all(refused)
     turns.enter(call.programs[0])
     return True
 
 
-def begin_here(call: Call, wait: Callable[..., object]) -> bool:
-    """Starts an aimed call in this thread, if its turn is free or about to be. `finish` ends it.
-
-    `wait(function, *arguments)` calls the function that waits."""
+def begin_here(call: Call) -> bool:
+    """Starts an aimed call in this thread, if it is next; `finish` ends it. False: it waits like any
+    other, and then gets its `start`. Raises Refusal."""
     with pool.lock:
-        if (pool.started or pool.waiting or pool.pauses) and not await_turn(call, wait):
-            return False
-        call.is_running = True
-        pool.started.add(call)
-        pool.by_thread[_thread.get_ident()] = call
-        return True
+        if not (pool.started or pool.waiting or pool.pauses) or (
+                is_free(call) and may_have_thread(call.user)
+                and not any(other.key == call.key for other in pool.waiting)):
+            call.is_running = True
+            pool.started.add(call)
+            pool.by_thread[_thread.get_ident()] = call
+            return True
+        check_queue(call)
+    submit(call)
+    return False
 
 
 def suspend(call: Call, callee: int | None = None) -> None:
@@ -140,7 +138,7 @@ def suspend(call: Call, callee: int | None = None) -> None:
         limit = limits.OF_OTHER.threads
         if callee is not None and sum(other.callee == callee for other in pool.started) >= limit:
             raise errors.exception_for(errors.LIMIT, f"{limit} methods wait for user {callee}")
-        call.is_running, call.is_slow, call.callee = False, False, callee
+        call.is_running, call.callee = False, callee
         pool.changes += 1
         refused = dispatch()
     refuse_all(refused)
@@ -243,8 +241,7 @@ def finish(may_idle: bool) -> bool:
         call = pool.by_thread.pop(_thread.get_ident())
         pool.started.remove(call)
         pool.changes += 1
-        if not (may_idle or call.is_deferred or pool.started or pool.waiting or pool.pauses
-                or pool.patient):
+        if not (may_idle or call.is_deferred or pool.started or pool.waiting or pool.pauses):
             return False
         if call.is_deferred:
             call.is_deferred = False
@@ -297,26 +294,10 @@ def is_free(call: Call) -> bool:
         other.key == call.key and (other.is_running or other.ticket) for other in pool.started)
 
 
-def await_turn(call: Call, wait: Callable[..., object]) -> bool:
-    """A call that queued behind each short one would keep all further ones in the queue."""
-    def is_next() -> bool:
-        return is_free(call) and not any(other.key == call.key for other in pool.waiting)
-
-    holders = [other for other in pool.started if other.key == call.key and other.is_running]
-    if not is_next():
-        if any(other.is_slow for other in holders) or any(
-                pause.covers(call) for pause in pool.pauses):
-            return False
-        pool.patient += 1
-        try:
-            has_come = wait(pool.changed.wait_for, is_next, limits.PATIENCE_S)
-        finally:
-            pool.patient -= 1
-        if not has_come:
-            for other in holders:
-                other.is_slow = other.is_running
-            return False
-    return may_have_thread(call.user)
+def check_queue(call: Call) -> None:
+    limit = limits.quota_of(call.user).queued_calls
+    if limit <= sum((other.key, other.user) == (call.key, call.user) for other in pool.waiting):
+        raise errors.Refusal(errors.LIMIT, f"{limit} calls of yours wait for this object")
 
 
 def lock_wait_of(call: Call) -> object:
@@ -370,9 +351,7 @@ def may_have_thread(user: int) -> bool:
     return len(users) < limit and users.count(user) < limits.quota_of(user).threads
 
 
-def take_thread(user: int) -> bool:
-    if not may_have_thread(user):
-        return False
+def take_thread() -> bool:
     if pool.idle_threads == 0:
         return try_start(work)
     pool.idle_threads -= 1
@@ -388,12 +367,12 @@ def dispatch() -> list[Call]:
         if call.key in busy or not is_free(call):
             busy.add(call.key)
             call.deadline = 0
-        elif take_thread(call.user):
+        elif may_have_thread(call.user) and (call.start or take_thread()):
             call.deadline = 0
             pool.waiting.remove(call)
             pool.started.add(call)
             call.is_running = call.key != 0
-            pool.handed.put(call)
+            (call.start or pool.handed.put)(call)
         else:
             call.deadline = call.deadline or time.monotonic() + limits.THREAD_WAIT_S
             pool.has_timer = pool.has_timer or try_start(expire)

@@ -230,7 +230,7 @@ class Server:
         self.changed = threading.Condition()
         self.poll = select.epoll()
         self.listeners: dict[int, tuple[Any, Opener]] = {}
-        self.timers: dict[int, Callable[[], None]] = {}  # by descriptor
+        self.handlers: dict[int, Callable[[], None]] = {}  # of other descriptors
         self.connections: dict[int, Connection] = {}
         self.large: set[Connection] = set()  # those that count towards their users' quotas
         self.start_call: Callable[[Connection], None] = lambda connection: connection.submit()
@@ -290,8 +290,8 @@ class Server:
         connection = self.connections.get(descriptor)
         if descriptor in self.listeners:
             self.accept(*self.listeners[descriptor])
-        elif descriptor in self.timers:
-            self.timers[descriptor]()
+        elif descriptor in self.handlers:
+            self.handlers[descriptor]()
         elif connection is not None and not connection.is_busy:
             try:
                 connection.advance()
