@@ -18,7 +18,7 @@ static Py_ssize_t owed;      /* old objects that slices are to begin with */
 static Py_ssize_t grown_old; /* since the last whole collection */
 static PyGC_Head slice;
 static Py_ssize_t slice_weight;
-static bool is_slicing, is_whole_due;
+static bool is_slicing, is_whole_due, has_callers;
 static volatile bool is_postponed;
 static pid_t collector;      /* the thread between the callbacks of a collection; 0: none */
 static long room_before;     /* the most that was free since the last whole collection */
@@ -70,11 +70,21 @@ static Py_ssize_t weight_of(PyObject *object)
     return 1 + entries / SLICE_ENTRIES_A_WEIGHT;
 }
 
+/* Whether a whole collection is short. */
+static bool is_heap_small(void)
+{
+    Py_ssize_t weight = 0;
+    PyGC_Head *old = list_of(OLD), *head = _PyGCHead_NEXT(old);
+    for (; head != old && weight < WHOLE_WEIGHT_MAX; head = _PyGCHead_NEXT(head))
+        weight += weight_of((PyObject *)(head + 1));
+    return weight < WHOLE_WEIGHT_MAX;
+}
+
 /* False: it is too large. */
-static bool take(PyGC_Head *head)
+static bool take(PyGC_Head *head, Py_ssize_t weight_max)
 {
     Py_ssize_t weight = weight_of((PyObject *)(head + 1));
-    if (weight > SLICE_WEIGHT_MAX / 2)
+    if (weight > weight_max)
         return false;
     slice_weight += weight;
     move(head, head, &slice);
@@ -82,10 +92,23 @@ static bool take(PyGC_Head *head)
     return true;
 }
 
+static bool is_outside(PyObject *object)
+{
+    return PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0;
+}
+
+/* What has no other holder ends with the slice, so it is no part of what is served. */
+static int follow_owned(PyObject *object, void *limit)
+{
+    if (is_outside(object) && Py_REFCNT(object) == 1)
+        (void)take(_Py_AS_GC(object), *(Py_ssize_t *)limit - slice_weight);
+    return slice_weight >= *(Py_ssize_t *)limit;
+}
+
 static int follow_any(PyObject *object, void *limit)
 {
-    if (PyObject_GC_IsTracked(object) && (_Py_AS_GC(object)->_gc_prev & IN_SLICE) == 0)
-        (void)take(_Py_AS_GC(object));
+    if (is_outside(object))
+        (void)take(_Py_AS_GC(object), SLICE_WEIGHT_MAX / 2);
     return slice_weight >= *(Py_ssize_t *)limit;
 }
 
@@ -106,15 +129,18 @@ static void begin_slice(void)
     slice_weight = 0;
 }
 
-static void end_slice(visitproc follow, Py_ssize_t limit)
+static void extend_slice(visitproc follow, Py_ssize_t limit)
 {
-    PyGC_Head *head;
-    for (head = _PyGCHead_NEXT(&slice); head != &slice && slice_weight < limit;
+    for (PyGC_Head *head = _PyGCHead_NEXT(&slice); head != &slice && slice_weight < limit;
          head = _PyGCHead_NEXT(head)) {
         PyObject *object = (PyObject *)(head + 1);
         (void)Py_TYPE(object)->tp_traverse(object, follow, &limit);
     }
-    for (head = _PyGCHead_NEXT(&slice); head != &slice; head = _PyGCHead_NEXT(head))
+}
+
+static void end_slice(void)
+{
+    for (PyGC_Head *head = _PyGCHead_NEXT(&slice); head != &slice; head = _PyGCHead_NEXT(head))
         head->_gc_prev &= ~IN_SLICE;
 }
 
@@ -125,13 +151,39 @@ static void cut_oldest(void)
     while (slice_weight < SLICE_WEIGHT_MAX / 2 && _PyGCHead_NEXT(old) != old) {
         PyGC_Head *head = _PyGCHead_NEXT(old);
         owed--;
-        if (!take(head)) {
+        if (!take(head, SLICE_WEIGHT_MAX / 2)) {
             move(head, head, old);
             slice_weight++;
         }
     }
     owed = _PyGCHead_NEXT(old) == old ? 0 : owed;
-    end_slice(follow_data, SLICE_WEIGHT_MAX);
+    extend_slice(follow_data, SLICE_WEIGHT_MAX);
+    end_slice();
+}
+
+/* A session's other garbage is most likely among these. */
+static void take_newest(Py_ssize_t limit)
+{
+    PyGC_Head *old = list_of(OLD), *behind = old;
+    while (slice_weight < limit && _PyGCHead_PREV(behind) != old) {
+        if (!take(_PyGCHead_PREV(behind), SLICE_WEIGHT_MAX / 2)) {
+            behind = _PyGCHead_PREV(behind);
+            slice_weight++;
+        }
+    }
+}
+
+static void cut_around(PyObject *objects)
+{
+    begin_slice();
+    (void)take(_Py_AS_GC(PyList_GET_ITEM(objects, 0)), PY_SSIZE_T_MAX);
+    extend_slice(follow_owned, SLICE_OWNED_WEIGHT_MAX);
+    Py_ssize_t limit = slice_weight + SLICE_SESSION_WEIGHT_MAX;
+    (void)PyList_Type.tp_traverse(objects, follow_any, &limit);
+    extend_slice(follow_all, limit);
+    if (has_callers)
+        take_newest(slice_weight + SLICE_SESSION_WEIGHT_MAX);
+    end_slice();
 }
 
 /* Collect the slice as generation 0, with the young generation set aside. The caller sets
@@ -159,23 +211,30 @@ static bool collect_slice(const PyGC_Head *watched)
     return head == watched;
 }
 
+PyObject *garbage_spare_callers(PyObject *module, PyObject *none)
+{
+    (void)module, (void)none;
+    has_callers = true;
+    Py_RETURN_NONE;
+}
+
 PyObject *garbage_collect_from(PyObject *module, PyObject *objects)
 {
-    Py_ssize_t old = STATE->long_lived_total + grown_old, limit = SLICE_SESSION_WEIGHT_MAX;
+    Py_ssize_t old = STATE->long_lived_total + grown_old;
     (void)module;
-    if (!PyList_CheckExact(objects) || PyList_GET_SIZE(objects) == 0)
+    if (!PyList_Check(objects) || PyList_GET_SIZE(objects) == 0)
         return PyErr_Format(PyExc_TypeError, "a list is collected, with a session's names first");
     PyObject *names = PyList_GET_ITEM(objects, 0);
-    if (STATE->collecting || !lock_has_first() || old < WHOLE_OBJECTS_MAX ||
-        !PyObject_GC_IsTracked(names) || weight_of(names) > SLICE_WEIGHT_MAX / 2)
+    if (STATE->collecting || !(has_callers || lock_has_first()) || is_heap_small() ||
+        !PyObject_GC_IsTracked(names))
         return PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL) == 0 ? Py_NewRef(Py_False) : NULL;
     STATE->collecting = true;
-    begin_slice();
-    (void)PyList_Type.tp_traverse(objects, follow_any, &limit);
-    end_slice(follow_all, limit);
+    cut_around(objects);
     (void)PyList_SetSlice(objects, 0, PY_SSIZE_T_MAX, NULL);
     bool has_survived = collect_slice(_Py_AS_GC(names));
     STATE->collecting = false;
+    if (has_callers)
+        Py_RETURN_TRUE;
     for (owed = has_survived ? owed : old; !has_survived && owed > 0 && !STATE->collecting;) {
         STATE->collecting = true;
         cut_oldest();
@@ -251,9 +310,11 @@ PyObject *garbage_tidy(PyObject *module, PyObject *none)
 {
     long now = room();
     bool has_changed = grown_old > WHOLE_OBJECTS_MIN && grown_old > STATE->long_lived_total / 4;
+    bool is_low = now < fact(PYTHON_FACT_MEMORY) / 8, is_worthwhile = has_changed || is_low;
     (void)module, (void)none;
-    if (now < WHOLE_ROOM_BYTES_MIN ||
-        (!lock_is_wanted() && (has_changed || now < fact(PYTHON_FACT_MEMORY) / 8)))
+    if (is_worthwhile && has_callers && !is_heap_small())
+        is_worthwhile = is_low && room_before - now >= WHOLE_GROWTH_BYTES_MIN;
+    if (now < WHOLE_ROOM_BYTES_MIN || (is_worthwhile && !lock_is_wanted()))
         (void)collect_whole(NULL);
     Py_RETURN_NONE;
 }

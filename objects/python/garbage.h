@@ -7,8 +7,8 @@
  *   - when three quarters of the memory that was free after the last one is used;
  *   - after an allocation fails;
  *   - when a session's program has ended and the old generation has grown by a quarter, unless a
- *     thread waits for the GIL or has priority for it, as a control loop does (lock.h).
- *     Low memory then causes one, too.
+ *     thread waits for the GIL or has priority for it, as a control loop does (lock.h), or unless
+ *     objects are served and the heap is large. Low memory then causes one, too.
  *
  * No work is done without allocation. See limits.h. */
 #ifndef OBJECTS_PYTHON_GARBAGE_H
@@ -20,9 +20,13 @@
 /* watch_garbage(): enable this collector, once. */
 PyObject *garbage_watch(PyObject *module, PyObject *none);
 
-/* collect_from(objects) -> bool: collect an ended session. The list holds its namespace, then its
- * other objects, and is emptied. If a full collection would delay a control loop, collects what
- * they reference, then the rest in slices. False: a full collection is still needed. */
+/* spare_callers(): objects are served from now on. */
+PyObject *garbage_spare_callers(PyObject *module, PyObject *none);
+
+/* collect_from(objects) -> bool: collect these, such as an ended session with its namespace first.
+ * The list is emptied. If a full collection would delay callers, collects one bounded slice: what
+ * they reference, and the newest old objects. If it would delay only a control loop, the rest of
+ * the heap follows in slices. False: a full collection is still needed. */
 PyObject *garbage_collect_from(PyObject *module, PyObject *objects);
 
 /* tidy(): run a full collection if worthwhile. Called when a program has ended. */

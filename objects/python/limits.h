@@ -11,6 +11,11 @@
 #define SLICE_WEIGHT_MAX 3000          /* faster than CPython's young collection */
 #define SLICE_OBJECTS_FOR_ONE 2        /* per promotion: keeps garbage near the size of live data */
 #define SLICE_SESSION_WEIGHT_MAX 20000 /* for an ended session's namespace: about 3 ms */
+#define SLICE_OWNED_WEIGHT_MAX 200000  /* for what only that namespace holds: about 30 ms */
+
+/* Walks (walks.h). */
+#define WALK_BLOCK_BYTES (256u << 10) /* of addresses, for one bitmap of 2 KiB */
+#define WALK_STEPS_A_LOOK 1024        /* between signal and GIL checks: about 0.1 ms */
 
 /* Crashes (crashes.h). */
 #define CRASH_HANDLER_STACK_BYTES (64u << 10) /* a few signal frames, and taking the GIL */
@@ -42,7 +47,7 @@
 #define WHOLE_GROWTH_BYTES_MIN (1 << 20) /* one arena: less is not worth a collection */
 #define WHOLE_ROOM_BYTES_MIN (2 << 20)   /* with less free, the next program could hardly start */
 #define WHOLE_OBJECTS_MIN 10000          /* promotions: fewer are not worth a collection */
-#define WHOLE_OBJECTS_MAX 50000 /* more take over 8 ms, which disturbs a 20 ms control loop */
-#define WHOLE_CALM_TIMES 10     /* repeated allocation failures cost a tenth of the time */
+#define WHOLE_WEIGHT_MAX 50000 /* more takes over 8 ms, which disturbs a 20 ms control loop */
+#define WHOLE_CALM_TIMES 10    /* repeated allocation failures cost a tenth of the time */
 
 #endif

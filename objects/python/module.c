@@ -18,6 +18,7 @@
 #include "objects/python/garbage.h"
 #include "objects/python/interrupts.h"
 #include "objects/python/lock.h"
+#include "objects/python/walks.h"
 
 #define GATHERED_BYTES_MAX 1024 /* of a line */
 #define NS_PER_S 1000000000
@@ -280,6 +281,11 @@ static PyMethodDef functions[] = {
     {"watch_garbage", garbage_watch, METH_NOARGS, NULL},
     {"collect_from", garbage_collect_from, METH_O, NULL},
     {"tidy", garbage_tidy, METH_NOARGS, NULL},
+    {"spare_callers", garbage_spare_callers, METH_NOARGS, NULL},
+    {"sift", walks_sift, METH_VARARGS, NULL},
+    {"list_types", walks_list_types, METH_VARARGS, NULL},
+    {"reaches", walks_reaches, METH_VARARGS, NULL},
+    {"record", walks_record, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL}};
 
 #define REQUEST(name) {#name, PYTHON_##name},

@@ -8,14 +8,13 @@ from __future__ import annotations
 import collections
 import enum
 import functools
-import gc
 import sys
-from collections.abc import Iterator
+from collections.abc import Container, Iterable, Iterator
 from types import FunctionType, ModuleType
 from typing import Any
 
-from _sessions import heap, imports, modules, pending, redefinition, revision, snapshot, statements
-from _sessions import update
+from _sessions import contents, heap, imports, modules, pending, redefinition, revision, statements
+from _sessions import tree, update
 from _sessions.heap import MISSING, Private
 from _sessions.statements import File
 from _sessions.variables import Variables, holds_state
@@ -77,12 +76,15 @@ def module_for(cls: type, sources: dict[str, Any], application: Any) -> str | No
     return None
 
 
-def find_copies(application: Any, sources: dict[str, Any]) -> Private:
-    """Return pairs of a class and the module that defines its successor, bases first."""
+def find_copies(application: Any, sources: dict[str, Any], skipped: Container[int] = (),
+                roots: Iterable[object] = ()) -> Private:
+    """Return pairs of a class and the module that defines its successor, bases first.
+
+    `skipped`: ids of classes. `roots`: what may lead to the others, beside `root`."""
     def search() -> Private:
         found, bound = Private(), {}
         for cls in heap.subclasses([object]):
-            name = module_for(cls, sources, application)
+            name = None if id(cls) in skipped else module_for(cls, sources, application)
             if name is None or "<" in cls.__qualname__:
                 continue
             if cls is revision.member_at(application.modules.get(name), cls.__qualname__):
@@ -90,13 +92,12 @@ def find_copies(application: Any, sources: dict[str, Any]) -> Private:
             if name not in bound:
                 bound[name] = statements.bound_by_all(File(*sources[name]).module_nodes)
             if cls.__qualname__.partition(".")[0] in bound[name]:
-                found.append(Private([cls, name]))
+                found.append(cls)
         return found
 
-    if not search():
-        return Private()
-    gc.collect()
-    return Private(sorted(search(), key=lambda pair: len(pair[0].__mro__)))
+    copies = heap.without_garbage(search, [*roots, tree.root, imports.shared])
+    return Private(Private([cls, module_for(cls, sources, application)])
+                   for cls in sorted(copies, key=lambda cls: len(cls.__mro__)))
 
 
 def old_nodes(names: dict[str, Any]) -> list[Any] | None:
@@ -115,6 +116,7 @@ class Adoption:
 
     def work(self, copies: Private, arrived: list[Any] | None = None) -> None:
         """`arrived`: the programs of an import, which leaves all others alone."""
+        self.deployment.has_run = True
         groups: dict[int, Private] = {}
         pairs = Private()
         for cls, name in copies:
@@ -143,8 +145,8 @@ class Adoption:
         for _, name in homes:
             if name in self.application.sources:
                 __import__(name)
-        has_room = not heap.instances(
-            heap.subclasses(pair[1] for pair in pairs if not issubclass(pair[1], enum.Enum)))
+        has_room = functools.cache(lambda: not heap.instances(
+            heap.subclasses(pair[1] for pair in pairs if not issubclass(pair[1], enum.Enum))))
         classes: dict[int, Private] = {}  # by the id of their globals
         starts, seen = list(homes), set[int]()
         for old, new, name in pairs:
@@ -224,7 +226,7 @@ class Adoption:
             fresh = vars(holder).get(name, MISSING)
             if name[:1] == name[-1:] == "_" or fresh is MISSING:
                 continue
-            if type(value) in snapshot.SCALARS:
+            if type(value) in contents.SCALARS:
                 if name in literal:
                     yield name
             elif not holds_state(value):

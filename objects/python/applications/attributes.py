@@ -80,13 +80,19 @@ def stored(obj: object, name: str) -> Any:
     return heap.read_slot(obj, slot) if slot else heap.attributes(obj).get(name, MISSING)
 
 
-def is_lacking(obj: object, name: str) -> bool:
-    cls = type(obj)
-    if stored(obj, name) is not MISSING:
-        return False
+def count_lacking(cls: type, objects: list[Any], name: str) -> int:
     if hasattr(cls, name) and not any(one.__name__ == name for one in heap.slots(cls)):
-        return False
-    return not hasattr(obj, name)
+        return 0
+    return sum(not hasattr(obj, name) and stored(obj, name) is MISSING for obj in objects)
+
+
+def instances_of(deployment: Any, cls: type) -> Any:
+    """An update has found them already, if it has all instances of this class and no others."""
+    searched = [one for one in deployment.updates if one.new is cls and one.objects]
+    if len(searched) == 1 and set(searched[0].classes) == {cls}:
+        return searched[0].objects
+    deployment.spent.append(deployment.instances([cls]))
+    return deployment.spent[-1]
 
 
 def is_data(value: Any, default: object) -> bool:
@@ -115,10 +121,9 @@ def check(deployment: Any, cls: type, old: Shape) -> None:
         dropped -= words_in(codes_by_name(cls).get("__upgrade__", []))
     if not dropped and not after - before:
         return
-    deployment.collect()
-    objects, title = heap.instances([cls]), f"{cls.__module__}.{cls.__qualname__}"
+    objects, title = instances_of(deployment, cls), f"{cls.__module__}.{cls.__qualname__}"
     for name in sorted(after - before):
-        if count := sum(is_lacking(obj, name) for obj in objects):
+        if count := count_lacking(cls, objects, name):
             deployment.plan.lose(
                 f"{title}.{name}", f"is set by the new __init__, but {count} of the existing "
                 "instances would lack it", "Set it in __upgrade__ and raise __version__, or give "

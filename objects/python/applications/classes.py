@@ -10,10 +10,11 @@ import dis
 import enum
 import itertools
 import sys
+from collections.abc import Iterable
 from types import CodeType, FunctionType
 from typing import Any
 
-from _sessions import heap, snapshot
+from _sessions import contents, heap, snapshot
 from _sessions.heap import MISSING
 
 FILLERS = ("NOP", "PUSH_NULL", "EXTENDED_ARG")
@@ -32,6 +33,14 @@ def hash_of(obj: object, cls: Any = None) -> int | None:
         return 0 if method is object.__hash__ else hash(method(obj))  # 0 needs no memory
     except (TypeError, AttributeError):
         return None
+
+
+def hashes_of(objects: list[Any], types: list[Any]) -> Iterable[int | None]:
+    """As `hash_of`, for one iteration. It looks at no object if their classes alone decide."""
+    methods = {cls.__hash__ for cls in set(types)}
+    if methods in ({None}, {object.__hash__}):
+        return itertools.repeat(hash_of(None, types[0]), len(types))
+    return list(map(hash_of, objects, types))
 
 
 def code_of(value: Any) -> list[CodeType]:
@@ -71,7 +80,7 @@ def fingerprint(value: object) -> list[Any]:
 
 def class_fingerprint(cls: type) -> dict[str, Any]:
     state = assigned_names(cls)
-    return {name: value if type(value) in snapshot.SCALARS else fingerprint(value)
+    return {name: value if type(value) in contents.SCALARS else fingerprint(value)
             for name, value in vars(cls).copy().items()
             if code_of(value) or not name.endswith("_") and name not in state}
 

@@ -16,7 +16,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from _sessions import (applications, arrival, classes, contents, heap, modules, redefinition,
-                       revision, snapshot, statements, values)
+                       revision, statements, values)
 from _sessions.heap import MISSING
 from _sessions.revision import member_at
 from _sessions.statements import File
@@ -81,7 +81,7 @@ def enclosed_state(value: object, can_go: CanGo) -> dict[tuple[str, str], Any]:
                 state[name, part] = getattr(function, part)
         for variable, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
             for content in gc.get_referents(cell):
-                if type(content) in snapshot.SCALARS or is_changeable(content):
+                if type(content) in contents.SCALARS or is_changeable(content):
                     state[name, variable] = content
     return state
 
@@ -114,7 +114,7 @@ class Departure:
     def __init__(self, program: Any) -> None:
         self.program, self.live = program, own_modules(program)
         variables = {name: {key: value for key, value in list(vars(module).items())
-                            if type(value) in snapshot.SCALARS and key[:2] != "__"}
+                            if type(value) in contents.SCALARS and key[:2] != "__"}
                      for name, module in self.live.items()}
         self.script_names: set[str] = set()  # that the classes of the program's file use
         if program.script:

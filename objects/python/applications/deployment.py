@@ -14,7 +14,7 @@ from types import ModuleType
 from typing import Any
 
 from _sessions import attributes, effects, heap, imports, modules, pending, redefinition, revision
-from _sessions import state, statements, update
+from _sessions import state, statements, tree, update
 from _sessions.heap import MISSING, Private
 from _sessions.plan import Plan
 from _sessions.statements import File
@@ -22,6 +22,7 @@ from _sessions.statements import File
 FAILURE = "Nothing was deployed: the application has its previous code."
 TABLE_ITEMS_MAX = 10_000  # of a variable in which decorators may register things
 ACTORS_MAX = 5  # that a failure names
+ANNOUNCED_MIN = 50_000  # instances and values; fewer take no longer than a new method
 CONTAINERS = (list, dict, set, collections.defaultdict, collections.Counter,
               collections.OrderedDict, collections.deque)
 
@@ -63,6 +64,7 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         self.shapes: dict[int, attributes.Shape] = {}  # of the `known` classes, as they were
         self.cancelled: list[Any] = []  # tasks
         self.has_surveyed = False
+        self.has_run = False  # a statement or an adoption; else functions keep their parameters
 
     def pause(self, stack: contextlib.ExitStack, server: Any, program: object) -> None:
         """Before a conversion, the calls that await may end. `pending` examines those that stay."""
@@ -98,6 +100,7 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         self.has_surveyed = True
 
     def before_statement(self, node: Any, names: dict[str, Any]) -> None:
+        self.has_run = True
         if self.survey is not None:
             self.survey.note_statement(node, names)
             self.effects.before_statement(node, names)
@@ -141,11 +144,21 @@ class Deployment(update.Transaction):  # type: ignore[misc]
         if self.has_surveyed:
             state.record(self.application, module)
 
+    def instances(self, classes: list[type]) -> Private:
+        """Garbage must be neither converted nor a reason to fail."""
+        return heap.without_garbage(lambda: heap.instances(classes),
+                                    [tree.root, self.application, imports.shared])
+
     def convert(self) -> None:
         if converting := [one for one in self.updates if one.conversions and one.objects]:
             pending.check_calls(self, converting)
             self.plan.check()
             self.effects.before_conversions(converting)
+            count = sum(len(one.objects) for one in converting)
+            saved = sum(len(level.values) for level in self.saved.levels)
+            if count + saved >= ANNOUNCED_MIN:
+                self.plan.announce(f"calls wait for this conversion (instances: {count}, values "
+                                   f"recorded for its undo: {saved})")
         with self.effects.watching():
             super().convert()
         for one in self.updates:
@@ -154,19 +167,17 @@ class Deployment(update.Transaction):  # type: ignore[misc]
                     f"{one.new.__qualname__}: {one.converted_count} converted")
         self.check_removed()
         self.check_attributes()
-        pending.check_alarms(self)
+        if self.has_run or self.changed:
+            pending.check_alarms(self)
         self.plan.check()
         for cls in self.revised_classes():
             update.check_other_interpreters(cls)
             self.records += update.read_records(cls)
 
     def check_removed(self) -> None:
-        if self.removed:
-            self.has_collected = False
-            self.collect()
         for cls in self.removed:
             name, module = cls.__name__, cls.__module__
-            if cls not in update.retired and heap.instances(heap.subclasses([cls])):
+            if cls not in update.retired and self.instances(heap.subclasses([cls])):
                 file = self.old_sources[module][0].rpartition("/")[2]
                 self.plan.refuse(
                     f"{module}.{name} would be deleted, but it has instances",

@@ -1,7 +1,9 @@
 """Searches this interpreter's heap, and replaces the references to objects, for `update`.
 
 The heap includes the caller's own data. Keep objects that are being replaced in a `Private` list or
-in a local variable that no closure or comprehension captures."""
+in a local variable that no closure or comprehension captures.
+
+Each loop over instances, and each copy of their list, changes all their pages (../walks.h)."""
 
 from __future__ import annotations
 
@@ -15,7 +17,10 @@ from collections.abc import Callable, Iterable, Iterator
 from types import CellType, FunctionType, MemberDescriptorType
 from typing import Any
 
+import _world
+
 REFERRERS_MAX = 64  # gc.get_referrers compares each reference with each of its arguments
+RELEASE_STEP = 1000  # references that are dropped while the GIL is held
 COLLECTION_WAIT_S = 10
 COLLECTION_RETRY_S = 0.001
 IMMUTABLE_TYPE, HEAP_TYPE = 1 << 8, 1 << 9
@@ -37,12 +42,15 @@ def subclasses(bases: Iterable[type]) -> Private:
 
 
 def referrers(targets: list[Any]) -> Private:
-    """Return the objects that refer to a target. An instance refers to its class.
+    """Return the objects that refer to a target. An instance refers to its class."""
+    return Private(search_referrers(targets))
 
-    A collection hides objects while it runs (garbage.c), and gc.collect then returns 0. Iterators
-    in C do that test and the search in one step, so no other thread runs in between."""
+
+def search_referrers(targets: list[Any]) -> list[Any]:
+    """A collection hides objects while it runs (garbage.c), and gc.collect then returns 0.
+    Iterators in C do that test and the search in one step, so no other thread runs in between."""
     if not targets:
-        return Private()
+        return []
     search: Callable[[], Any] = functools.partial(gc.get_referrers, *targets[:REFERRERS_MAX])
     deadline = time.monotonic() + COLLECTION_WAIT_S
     gc.unfreeze()
@@ -56,7 +64,7 @@ def referrers(targets: list[Any]) -> Private:
         del cycle
         results: list[Any] = list(itertools.takewhile(bool, steps))
         if results:
-            return Private(results[1])  # never empty: it has `targets`
+            return results[1]  # type: ignore[no-any-return]  # never empty: it has `targets`
         time.sleep(COLLECTION_RETRY_S)
     raise TimeoutError("a garbage collection does not end: look for a __del__ method that blocks")
 
@@ -69,8 +77,35 @@ def lazy_referrers(ids: set[int]) -> Iterator[Any]:
 
 def instances(classes: list[type]) -> Private:
     """Return the objects whose class is exactly one of these."""
-    ids = set(map(id, classes))
-    return Private(one for one in referrers(classes) if id(type(one)) in ids)
+    found = Private()
+    _world.sift(search_referrers(classes), classes, found)
+    return found
+
+
+def types_of(objects: list[Any]) -> Private:
+    found = Private()
+    _world.list_types(objects, found)
+    return found
+
+
+def without_garbage(search: Callable[[], Private], roots: list[Any]) -> Private:
+    """Return what `search` finds after a full collection. That is left out if `roots` lead to all
+    that it finds, at once or after a collection of these objects alone."""
+    if _world.reaches(roots, found := search()):
+        return found
+    gc.collect(1)
+    if _world.collect_from(found) and _world.reaches(roots, found := search()):
+        return found
+    found.clear()
+    gc.collect()
+    return search()
+
+
+def release(lists: list[Any]) -> None:
+    """Empty them, and let other threads run meanwhile."""
+    for items in lists:
+        while items:
+            del items[-RELEASE_STEP:]
 
 
 def lazy_instances(classes: list[type]) -> Iterator[Any]:

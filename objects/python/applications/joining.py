@@ -13,7 +13,6 @@ from typing import Any
 from _rpc.failures import printable
 
 from _sessions import adoption, applications, deployment, heap, imports, modules, update
-from _sessions.heap import Private
 from _sessions.plan import Plan, Refused
 
 
@@ -38,7 +37,7 @@ class Joining:
 
     def __init__(self, arrived: list[Any], discards: list[str]) -> None:
         """`arrived`: as `values.read` will fill it."""
-        self.arrived, self.plan = arrived, Plan(discards)
+        self.arrived, self.plan = arrived, Plan(discards, tell)
         self.earlier = weakref.WeakValueDictionary(
             {id(cls): cls for cls in heap.subclasses([object])})
 
@@ -67,8 +66,8 @@ class Joining:
         application, *rest = waiting
         programs = [one for one in self.arrived if isinstance(one, modules.Program)
                     and adoption.modules_of(one, application)]
-        copies = Private(pair for pair in adoption.find_copies(application, application.sources)
-                         if id(pair[0]) not in self.earlier)
+        copies = adoption.find_copies(application, application.sources, self.earlier,
+                                      [self.arrived, objects])
         if not copies and not programs:
             return self.join(rest, objects, name)
         if application.deployment is not None:

@@ -25,10 +25,9 @@ def leave(plan: Plan, application: Application, wanted: set[tuple[str, str]] | N
                   f"keep their old code, because {why}", keep, "to leave them as they are")
 
 
-def choose(application: Application, path: str, text: bytes, plan: Plan) -> Application | None:
-    """The one to which this file deploys."""
-    project = modules.project_of_script(path)
-    sources = application.read(project, path, text)
+def choose(application: Application, project: str, sources: dict[str, Any], text: bytes,
+           plan: Plan) -> Application | None:
+    """The one to which a file with this text deploys."""
     name = applications.name_in(sources, text)
     if not application.is_meant(sources, text):
         why = f'the source now names the application "{name}"' if name else (
@@ -55,11 +54,14 @@ def choose(application: Application, path: str, text: bytes, plan: Plan) -> Appl
 def deploy(application: Application, path: str, text: bytes, discards: Iterable[str],
            verb: str) -> Application | None:
     """Reports what it has done. Exits if it is refused."""
-    plan, project = Plan(discards), modules.project_of_script(path)
+    plan, project = Plan(discards, say), modules.project_of_script(path)
     try:
-        if (chosen := choose(application, path, text, plan)) is None:
+        sources = application.read(project, path, text)
+        if (chosen := choose(application, project, sources, text, plan)) is None:
             return None
-        sources, is_first = chosen.read(project, path, text), chosen.is_unused()
+        if chosen is not application:
+            sources = chosen.read(project, path, text)
+        is_first = chosen.is_unused()
         titles = {name: file.removeprefix(os.path.dirname(path) + "/")
                   for name, (file, _) in sources.items()}
         chosen.is_run = True

@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from _sessions import applications, arrival, departure, imports, modules, remote, revision
-from _sessions import snapshot, tree, values, wishes
+from _sessions import contents, tree, values, wishes
 
 LOCKS: dict[type, Any] = {_thread.LockType: _thread.allocate_lock,
                           type(threading.RLock()): threading.RLock}
@@ -47,7 +47,7 @@ def hashes_attributes(key: object) -> bool:
     """Recurses as deep as tuples are nested."""
     if type(key) in (tuple, frozenset):
         return any(map(hashes_attributes, key))  # type: ignore[call-overload]
-    return isinstance(type(key).__hash__, types.FunctionType) and snapshot.is_users(type(key))
+    return isinstance(type(key).__hash__, types.FunctionType) and contents.is_users(type(key))
 
 
 def has_fragile_keys(table: Any) -> bool:

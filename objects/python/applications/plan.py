@@ -14,8 +14,11 @@ class Refused(Exception):
 
 
 class Plan:
-    def __init__(self, discards: Iterable[str] = ()) -> None:
-        """`discards`: whole names, or ends of them that fit only one loss."""
+    def __init__(self, discards: Iterable[str] = (),
+                 announce: Callable[[str], object] = lambda text: None) -> None:
+        """`discards`: whole names, or ends of them that fit only one loss. `announce` tells the
+        user of a long pause."""
+        self.announce = announce
         self.unused = set(discards)
         self.discarded: list[str] = []
         self.losses: dict[str, tuple[str, Callable[[], object] | None]] = {}

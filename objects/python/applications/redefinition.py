@@ -14,7 +14,7 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
-from _sessions import classes, heap, modules, snapshot, statements, update
+from _sessions import classes, contents, heap, modules, statements, update
 from _sessions.heap import MISSING, Private
 
 OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__name__",
@@ -87,7 +87,7 @@ def is_data(value: object) -> bool:
 
 def has_identity(value: object) -> bool:
     """Whether it can change, so that an equal one cannot take its place."""
-    is_fixed = type(value) in (object, tuple, frozenset, *snapshot.SCALARS) or isinstance(
+    is_fixed = type(value) in (object, tuple, frozenset, *contents.SCALARS) or isinstance(
         value, (type, FunctionType, types.BuiltinFunctionType, types.ModuleType))
     return not is_fixed and type(value).__hash__ in (None, object.__hash__)
 
@@ -149,8 +149,7 @@ class Redefinition(update.Update):  # type: ignore[misc]
         self.family += heap.subclasses([definition])[1:]  # those that took it for their base
         self.plan(definition)
         if self.conversions or self.fields or concerns_instances(cls, definition):
-            transaction.collect()
-            self.add(heap.instances(self.family), definition)
+            self.add(transaction.instances(self.family), definition)
 
     def take_bases(self, definition: type) -> bool:
         """False: Python cannot change them, and this update is withdrawn."""

@@ -168,6 +168,7 @@ class Transaction:
         self.swaps, self.tables = Private(), Private()
         self.conversions: set[tuple[int, Any]] = set()  # ids of classes, with the functions
         self.has_collected = False
+        self.spent = Private()  # long lists, which are emptied when calls run again
 
     def run(self, work: Callable[[], object], program: object = None) -> None:
         """`work` adds the updates. Calls wait meanwhile: those of `program`, or else all."""
@@ -182,6 +183,7 @@ class Transaction:
                 _world.sheltered(self.run_paused, work)
         finally:  # also after an undo: another thread may have written a record meanwhile
             write_records(self.records)
+            _world.sheltered(heap.release, self.spent)
             vars(self).clear()  # a traceback may outlive the instances
 
     def pause(self, stack: contextlib.ExitStack, server: Any, program: object) -> None:
@@ -203,11 +205,13 @@ class Transaction:
             raise
         else:
             reserve.clear()
+            self.spent += (part for one in self.saved.levels for part in (one.objects, one.values))
             del self.saved
             self.finish()
         finally:
             reservation.close()
             for one in self.updates:
+                self.spent.append(one.objects)
                 vars(one).clear()
 
     def notes_of_failure(self) -> list[str]:
@@ -243,6 +247,7 @@ class Transaction:
 
     def undo(self) -> None:
         self.saved.seen.clear()
+        self.saved.reserve.clear()
         for one in reversed(self.updates):
             one.switch_back()
         for function, holder, key, old, new in reversed(self.swaps):
@@ -265,7 +270,7 @@ class Update:
         self.new, self.old = new, old
         self.old_ids = set(map(id, old))
         self.family = heap.subclasses(old)
-        # Parallel lists: the instances, and the classes and hashes that they had.
+        # Parallel lists: the instances, and the classes that they had. Their hashes, in batches.
         self.objects, self.classes, self.hashes = Private(), Private(), Private()
         # By the id of a class in the family.
         self.conversions: dict[int, tuple[Any, ...]] = {}
@@ -309,10 +314,13 @@ class Update:
 
     def add(self, objects: Private, definition: type, former: Private | None = None) -> None:
         """`former`: the classes that they had, if they are switched already."""
-        types = Private(map(type, objects)) if former is None else former
-        self.hashes += map(hash_of, objects, types)
-        self.classes += types
-        self.objects += objects
+        types = heap.types_of(objects) if former is None else former
+        self.hashes.append(classes.hashes_of(objects, types))
+        if self.objects:
+            self.classes += types
+            self.objects += objects
+        else:
+            self.classes, self.objects = types, objects
         for cls in set(types):
             if id(cls) in self.old_ids:
                 classes.check_compatible(cls, definition)
@@ -432,7 +440,10 @@ class Update:
 
     def store_fields(self) -> None:
         """Each instance gets its own default, so that a later one does not change it."""
-        for obj, cls in zip(self.objects, self.classes) if self.fields else ():
+        if not self.fields:
+            return
+        self.transaction.saved.add(self.objects)
+        for obj, cls in zip(self.objects, self.classes):
             for name, field in self.fields.get(id(cls), {}).items():
                 is_managed = hasattr(type(getattr(type(obj), name, None)), "__get__")
                 if hasattr(obj, name) if is_managed else name in heap.attributes(obj):
@@ -441,13 +452,14 @@ class Update:
                 if not has_default and not callable(field.default_factory):
                     raise refusal(self.new, f"existing instances lack the field {name}. "
                                   "Give it a default, or set it in __upgrade__")
-                self.transaction.saved.add([obj])
                 object.__setattr__(obj, name,
                                    field.default if has_default else field.default_factory())
 
     def tables_to_rehash(self) -> Private:
         """Return the dicts and sets with keys whose hashes have changed, having checked those."""
-        keys = [obj for obj, before in zip(self.objects, self.hashes) if hash_of(obj) != before]
+        hashes = classes.hashes_of(self.objects, heap.types_of(self.objects))
+        keys = [self.objects[at] for at in itertools.compress(
+            itertools.count(), map(operator.ne, hashes, snapshot.flatten(self.hashes)))]
         changed = set(map(id, keys))
         ids, tables = set(changed), {}
         for _ in range(KEY_DEPTH_MAX):

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+from collections.abc import Callable
 from types import FunctionType, MethodWrapperType, ModuleType
 from typing import Any
 
@@ -50,7 +51,8 @@ class Variables:
         self.copies: list[tuple[str, Any, bool, bool]] = []  # see `note`
         self.old, self.new = Private(), Private()
 
-    def note(self, names: dict[str, Any], module: str, classes: Private, has_room: bool) -> None:
+    def note(self, names: dict[str, Any], module: str, classes: Private,
+             has_room: Callable[[], bool]) -> None:
         """Before the adoption. `names`: globals of a copy of `module`; byte code has only some.
         `classes`: pairs of the copy's and the application's. `has_room`: see rule 2."""
         shell = ModuleType(module)
@@ -77,8 +79,8 @@ class Variables:
                 holds_state(value) and not contents.is_empty(value)
                 or state.last_word(key) in assigned)
             is_alike = known.get(key) == first if known else not source or place.put
-            self.copies.append((name, place, is_changed and contents.holds_data(value, first),
-                                has_room and is_alike))
+            holds_data = is_changed and contents.holds_data(value, first)
+            self.copies.append((name, place, holds_data, holds_data and is_alike and has_room()))
 
     def decide(self) -> None:
         deployed = state.places(self.application)

@@ -68,6 +68,7 @@ def start_server(server: Any) -> None:
 
 def adapt_turns(turns: Any, sessions: dict[int, session.Session]) -> None:
     usual = sessions.setdefault(SESSION_KEY, session.Session()).program
+    _world.spare_callers()
     vars(turns).update(
         turn_of=modules.turn_of, program_of=modules.program_of, declare=modules.declare,
         enter=lambda program: _world.enter((program or usual).context), run_method=run_method,

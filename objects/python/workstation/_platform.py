@@ -40,6 +40,22 @@ def sheltered(function: Callable[..., Any], *arguments: object) -> Any:
 exposed = sheltered
 
 
+def sift(found: list[Any], classes: list[type], into: list[Any]) -> None:
+    into += [one for one in found if any(type(one) is cls for cls in classes)]
+
+
+def list_types(objects: list[Any], into: list[Any]) -> None:
+    into += map(type, objects)
+
+
+def record(objects: list[Any], shapes: object, values: object, seen: dict[int, Any],
+           fields_of: object) -> list[Any]:
+    """It leaves all to its caller."""
+    others = {id(one): one for one in objects if id(one) not in seen}
+    seen.update(others)
+    return list(others.values())
+
+
 def number_of(path: str) -> int:
     """No Directory is in the file system."""
     return 0

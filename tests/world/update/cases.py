@@ -90,6 +90,33 @@ class Cases(unittest.TestCase):
         self.check("pickle.dumps(things) == before and inner is things[0].data['a'][0]")
         self.check("B.__base__ is A, A.log, hasattr(A, '__upgrade__')", (True, [], False))
 
+    def test_failure_restores_instances_with_different_attributes(self):
+        self.do("""
+            class Slots: __slots__ = ('x', 'y')
+            class A:
+                default = 0
+                def __init__(self, **names):
+                    for name, value in names.items(): setattr(self, name, value)
+            whole, half, shared = Slots(), Slots(), [1]
+            whole.x = whole.y = half.x = 1
+            shapes = [{}, {'a': 1}, {'a': 2}, {'b': 1}, {'b': {'b': 1}}, {'default': 0}, {'c': 0},
+                      {'a': 1, 'b': 2}, {'b': 3, 'a': 4}, {'a': 1, 'b': 2, 'c': (shared, {5})},
+                      {'a': whole, 'b': half, 'c': shared}, {'a': A}, {'a': 1}, {'a': 1, 'z': 2}]
+            things = [A(**shape) for shape in shapes for _ in range(2)]
+            vars(things[-1])
+            left = things[1:]""")
+        self.assertRaises(IndexError, self.do, """
+            @update
+            class A:
+                def __upgrade__(self):
+                    if hasattr(self, 'b'): del self.b
+                    self.a = self.default = whole.x = half.y = 9
+                    shared.append(2); shapes[9]['c'][1].add(6); shapes[4]['b'].clear()
+                    left.pop()""")
+        self.check("[vars(one) for one in things[::2]] == [*map(vars, things[1::2])] == shapes")
+        self.check("shared, shapes[9]['c'][1], shapes[4], whole.x, hasattr(half, 'y')",
+                   ([1], {5}, {"b": {"b": 1}}, 1, False))
+
     def test_same_conversion_runs_once(self):
         self.do("class A: pass\na = A(); a.x = 1; garbage = A(); garbage.me = garbage; del garbage")
         source = "@update\nclass A:\n def __upgrade__(self): self.x *= 10\n"
