@@ -29,7 +29,8 @@
 #define CRASH_FRAMES_MAX 200     /* in a traceback */
 
 /* The entrance (entrance/README.md). What exceeds a bound of size is left to rpc/. */
-#define ENTRANCE_TICK_NS 2000000         /* a blocked method holds up others for one or two */
+#define ENTRANCE_TICK_NS 20000000        /* a method that computes holds up others for one or two */
+#define ENTRANCE_BLOCKED_NS 1000000      /* ... and one that blocks. A file's I/O takes less */
 #define ENTRANCE_STANDING_BY_MAX 2       /* so nested calls start no thread each */
 #define ENTRANCE_SHORTAGE_US 100000      /* the pause after a system call has failed */
 #define ENTRANCE_EVENTS_MAX 64           /* for one system call */

@@ -14,6 +14,7 @@
 
 #include "objects/python/ahead.h"
 #include "objects/python/contexts.h"
+#include "objects/python/entrance/relief.h"
 #include "objects/python/interrupts.h"
 #include "objects/python/lock.h"
 #include "objects/python/module.h"
@@ -42,6 +43,8 @@ PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, 
         contexts_load();
         interrupts_look();
         errno = error;
+    } else if (serves) {
+        relief_note_release();
     }
     return before;
 }

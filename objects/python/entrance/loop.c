@@ -279,7 +279,7 @@ static bool catch_up(void)
 static void lead(void)
 {
     bool has_caught_up = false;
-    while (relief_leads() && !is_forked) {
+    while (relief_leads()) {
         PyObject *connection = NULL;
         if (PyList_GET_SIZE(hooks.granted) > 0) {
             connection = PyObject_CallOneArg(hooks.take_granted, native_thread);
@@ -304,6 +304,7 @@ static void lead(void)
 static void after_fork(void)
 {
     is_forked = true;
+    relief_leave_in_child();
 }
 
 static bool install(PyObject *given)

@@ -10,6 +10,7 @@ static __thread char own;
 static unsigned standing_by;
 static int timer = -1;
 static bool is_ticking;
+static uint64_t hurried;       /* `steps` when a tick was last brought forward */
 static _Atomic uint64_t steps; /* of all leaders; odd during a call */
 static _Atomic uint64_t seen;  /* `steps` at the last tick */
 
@@ -58,6 +59,11 @@ bool relief_leads(void)
     return leader == &own;
 }
 
+void relief_leave_in_child(void)
+{
+    leader = NULL;
+}
+
 bool relief_prepare(PyObject *start)
 {
     if (standing_by > 0)
@@ -86,6 +92,25 @@ void relief_end_call(void)
     steps += relief_leads();
 }
 
+static bool is_in_call(void)
+{
+    return relief_leads() && steps % 2 == 1;
+}
+
+static void hurry(long first_ns)
+{
+    const int error = errno;
+    hurried = steps;
+    set_timer(first_ns);
+    errno = error;
+}
+
+void relief_note_release(void)
+{
+    if (is_in_call() && hurried != steps)
+        hurry(ENTRANCE_BLOCKED_NS);
+}
+
 bool relief_rest(void)
 {
     const bool was_ticking = is_ticking;
@@ -97,8 +122,8 @@ bool relief_rest(void)
 PyObject *relief_ask(PyObject *module, PyObject *none)
 {
     (void)module, (void)none;
-    if (relief_leads() && steps % 2 == 1)
-        set_timer(1);
+    if (is_in_call())
+        hurry(1);
     Py_RETURN_NONE;
 }
 

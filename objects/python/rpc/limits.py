@@ -31,7 +31,7 @@ LOCK_LOOK_S, LOCK_LOOK_MAX_S = 0.002, 1.0  # between looks at a call that anothe
 PAUSE_S = 10  # for running methods to return
 HANDOVER_S = 30
 
-SLOW_S, SLOW_RUNS = 0.002, 3  # a method that lasts so long so often in a row is relieved at once
+SLOW_S, SLOW_RUNS = 0.01, 4  # a method that lasts so long so often in a row is relieved at once
 
 PLANS = 2000
 PLANNED_LEVELS = 4  # of records in records
