@@ -29,17 +29,17 @@
 #define CRASH_FRAMES_MAX 200     /* in a traceback */
 
 /* The entrance (entrance/README.md). What exceeds a bound of size is left to rpc/. */
-#define ENTRANCE_TICK_NS 20000000        /* a method that computes holds up others for one or two */
-#define ENTRANCE_BLOCKED_NS 1000000      /* ... and one that blocks. A file's I/O takes less */
-#define ENTRANCE_STANDING_BY_MAX 2       /* so nested calls start no thread each */
-#define ENTRANCE_SHORTAGE_US 100000      /* the pause after a system call has failed */
-#define ENTRANCE_EVENTS_MAX 64           /* for one system call */
+#define ENTRANCE_TICK_NS 20000000   /* a method that computes holds up others for one or two */
+#define ENTRANCE_BLOCKED_NS 1000000 /* ... and one that blocks. A file's I/O takes less */
+#define ENTRANCE_STANDING_BY_MAX 2  /* so nested calls start no thread each */
+#define ENTRANCE_SHORTAGE_US 100000 /* the pause after a system call has failed */
+#define ENTRANCE_EVENTS_MAX 64      /* for one system call */
 #define ENTRANCE_REQUEST_BYTES (16 << 10) /* at most HEAD_BYTES of http/framing.py */
-#define ENTRANCE_OPENINGS_MAX 64         /* brackets: NESTING of rpc/limits.py */
-#define ENTRANCE_RESULT_BYTES (48 << 10) /* a connection may always buffer about this much */
-#define ENTRANCE_RESULT_LEVELS 16        /* with the 32 that rpc/plans.py allows, below NESTING */
-#define ENTRANCE_VALUE_BYTES 16          /* that an item is counted as */
-#define ENTRANCE_ENCODED_BYTES 1024      /* ... and a value that rpc/plans.py encodes */
+#define ENTRANCE_OPENINGS_MAX 64          /* brackets: NESTING of rpc/limits.py */
+#define ENTRANCE_RESULT_BYTES (48 << 10)  /* a connection may always buffer about this much */
+#define ENTRANCE_RESULT_LEVELS 16         /* with the 32 that rpc/plans.py allows, below NESTING */
+#define ENTRANCE_VALUE_BYTES 16           /* that an item is counted as */
+#define ENTRANCE_ENCODED_BYTES 1024       /* ... and a value that rpc/plans.py encodes */
 
 #define HASHES_BLOCKS_MAX (1u << 18) /* object addresses during startup, with a 4x margin */
 

@@ -73,7 +73,9 @@ static json_t *rpc_describe(struct call *call)
             json_object_set_new(values, name, summarize(value));
     }
     const bool is_limited = call->reference != NULL && call->reference->is_limited;
-    json_t *path = call->reference != NULL && call->object->id == EIDOLON_MAIN ? json_string(server_path()) : NULL;
+    json_t *path = call->reference != NULL && call->object->id == EIDOLON_MAIN
+                       ? json_string(server_path())
+                       : NULL;
     return json_pack("{ss so so so* so*}", "class", call->object->type->name, "methods", methods,
                      "values", values, "path", path, "value",
                      json_is_object(state) || is_limited ? NULL : summarize(state));

@@ -16,9 +16,10 @@
 #include "objects/python/limits.h"
 
 /* Attributes of the hooks, and of a connection. */
-#define HOOKS(DO)                                                                                \
-    DO(poll) DO(connections) DO(acquire) DO(release) DO(start_thread) DO(catch_up) DO(handle)    \
-    DO(submit) DO(granted) DO(take_granted) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) DO(leave)
+#define HOOKS(DO)                                                                               \
+    DO(poll)                                                                                    \
+    DO(connections) DO(acquire) DO(release) DO(start_thread) DO(catch_up) DO(handle) DO(submit) \
+        DO(granted) DO(take_granted) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) DO(leave)
 #define NAMES(DO) \
     DO(is_idle) DO(is_busy) DO(is_http) DO(input) DO(line) DO(head) DO(deliver) DO(descriptor)
 #define MEMBER(name) PyObject *name;
@@ -31,7 +32,15 @@ static struct {
 } names;
 
 /* The tuple that the hook `begin` returns. */
-enum begun { BEGUN_TARGET, BEGUN_FUNCTION, BEGUN_POSITIONAL, BEGUN_NAMED, BEGUN_PARAMS, BEGUN_FIELDS, BEGUN_ENCODE };
+enum begun {
+    BEGUN_TARGET,
+    BEGUN_FUNCTION,
+    BEGUN_POSITIONAL,
+    BEGUN_NAMED,
+    BEGUN_PARAMS,
+    BEGUN_FIELDS,
+    BEGUN_ENCODE
+};
 
 /* A thread that takes the lead continues with these. */
 static struct epoll_event ready[ENTRANCE_EVENTS_MAX];
@@ -110,7 +119,8 @@ static bool read_request(PyObject *connection, int file)
     if (input == NULL || attribute(connection, names.is_idle) != Py_True)
         return false;
     const size_t before = (size_t)PyByteArray_GET_SIZE(input);
-    const ssize_t got = before < sizeof text ? recv(file, text + before, sizeof text - before, 0) : 0;
+    const ssize_t got =
+        before < sizeof text ? recv(file, text + before, sizeof text - before, 0) : 0;
     if (got <= 0)
         return false;
     const size_t bytes = before + (size_t)got;
@@ -188,16 +198,17 @@ static PyObject *perform(PyObject *connection, PyObject *begun, bool may_have_ta
     struct invocation call = {begun, false};
     PyObject *result = interrupts_run_method(invoke, &call);
     PyObject *error = result == NULL ? take_exception() : NULL;
-    PyObject *flat = result != NULL ? values_flatten(result, parts[BEGUN_FIELDS], parts[BEGUN_ENCODE]) : NULL;
+    PyObject *flat =
+        result != NULL ? values_flatten(result, parts[BEGUN_FIELDS], parts[BEGUN_ENCODE]) : NULL;
     PyObject *reply;
     if (is_forked)
         reply = Py_NewRef(Py_None);
     else if (flat != NULL)
         reply = PyObject_CallFunctionObjArgs(hooks.end, connection, begun, flat, NULL);
     else
-        reply = PyObject_CallFunction(hooks.conclude, "OO(OON)", connection, begun,
-                                      result != NULL ? result : Py_None,
-                                      error != NULL ? error : Py_None, PyBool_FromLong(call.is_built));
+        reply = PyObject_CallFunction(
+            hooks.conclude, "OO(OON)", connection, begun, result != NULL ? result : Py_None,
+            error != NULL ? error : Py_None, PyBool_FromLong(call.is_built));
     Py_XDECREF(flat);
     Py_XDECREF(error);
     Py_XDECREF(result);

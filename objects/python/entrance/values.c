@@ -19,8 +19,8 @@ PyObject *values_parse(PyObject *scan, PyObject *line)
         bytes--;
     for (Py_ssize_t i = 0; i < bytes; i++)
         openings += text[i] == '[' || text[i] == '{';
-    PyObject *string = openings > ENTRANCE_OPENINGS_MAX ? NULL
-                                                        : PyUnicode_DecodeUTF8(text, bytes, NULL);
+    PyObject *string =
+        openings > ENTRANCE_OPENINGS_MAX ? NULL : PyUnicode_DecodeUTF8(text, bytes, NULL);
     PyObject *found = string == NULL ? NULL : PyObject_CallFunction(scan, "Oi", string, 0);
     const bool is_whole = found != NULL && PyLong_AsSsize_t(PyTuple_GET_ITEM(found, 1)) ==
                                                PyUnicode_GET_LENGTH(string);
