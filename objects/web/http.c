@@ -123,7 +123,8 @@ static bool take_later(struct http_request *request, const struct later *later)
     static const char scheme[] = "bearer ";
     const struct http_text given = later->authorization;
     if (given.bytes >= sizeof scheme && same_letters(given.at, scheme, strlen(scheme)))
-        request->bearer = (struct http_text){given.at + strlen(scheme), given.bytes - strlen(scheme)};
+        request->bearer =
+            (struct http_text){given.at + strlen(scheme), given.bytes - strlen(scheme)};
     request->is_chunked = later->encoding.bytes > 0;
     if (later->length.bytes > (request->is_chunked ? 0 : LENGTH_DIGITS_MAX))
         return false;

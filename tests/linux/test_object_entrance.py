@@ -1,4 +1,4 @@
-"""The interpreter's entrance: it answers as `rpc` alone does, and a method that blocks stops nobody."""
+"""The interpreter's entrance: it answers as `rpc` alone does, and no method holds it up."""
 
 import json
 import random
@@ -29,10 +29,12 @@ class Stay:
 def logged(method):
     return functools.wraps(method)(lambda *arguments, **named: method(*arguments, **named))
 RESULTS = [None, True, 2**63 - 1, 2**63, -0.5, float("inf"), "a\\n\\0", "\\u20ac", "\\ud800", b"x",
-           (1, [2]), {{"a": {{}}}}, {{"$a": 1}}, {{"\\0": 1}}, {{1: 2}}, {{3}}, Kind.ONE, Guest("g"),
+           (1, [2]), {{"a": {{}}}}, {{"$a": 1}}, {{"\\0": 1}}, {{1: 2}}, {{3}},
+           Kind.ONE, Guest("g"),
            [Stay(Guest("g"), datetime.date(2027, 1, 2))], decimal.Decimal("1.50"), "x" * 70000,
            list(range(5000)), functools.reduce(lambda inner, _: [inner], range(30), []),
-           functools.reduce(lambda inner, _: [inner], range(70), []), datetime.time(1), open]
+           functools.reduce(lambda inner, _: [inner], range(70), []),
+           datetime.time(1), open]
 class Subject:
     def plain(self, a, b=2, *, c=3, _d=4): return [a, b, c, _d]
     def typed(self, a: int, b: float = 1, c: str = None, d: bool = False): return repr((a, b, c, d))
@@ -88,7 +90,8 @@ class Both(ObjectsTest):
         source = SUBJECT.format(declaration=declaration)
         self.value(f"{source}\nroot.inside = Subject()\n{COUNTING}")
         server = self.start(f"{source}\nsubject = Subject()\n"
-                            "threading.Thread(target=lambda: (sys.stdin.read(), os._exit(0))).start()\n"
+                            "wait = lambda: (sys.stdin.read(), os._exit(0))\n"
+                            "threading.Thread(target=wait).start()\n"
                             "sys.stderr = open('/dev/null', 'w')\n"
                             "eidolon.serve('/outside', subject)")
         self.addCleanup(server.end)
@@ -102,9 +105,9 @@ class Both(ObjectsTest):
             import re
             both = Raw("/inside"), Raw("/outside")
             for line in open("/tmp/lines", "rb"):
-                replies = [re.sub(b'ref":"[^"]*', b"", raw.socket.sendall(line) or raw.file.readline())
-                           for raw in both]
-                if replies[0] != replies[1] or b"hidden" in replies[0] and b"_secret=" not in replies[0]:
+                replies = [raw.socket.sendall(line) or raw.file.readline() for raw in both]
+                ours, theirs = (re.sub(b'ref":"[^"]*', b"", reply) for reply in replies)
+                if ours != theirs or b'"hidden"' in ours:
                     print(line, *(reply[:300] for reply in replies))
             """))
         self.assertFalse(output[:4000], f"EIDOLON_SEED={seed}")
@@ -143,12 +146,13 @@ class Entrance(ObjectsTest):
                    + COUNTING)
         self.gives("""
             raw = Raw("/inside")
-            print(raw("typed", 1, 2), raw("record", {"guest": {"name": "a"}, "day": "2027-01-02"})[1])
-            """, "(1, 2.0, None, False) {'guest': {'name': 'a', 'age': 0}, "
-                 "'day': {'$date': '2027-01-02'}, 'next': None}")
+            stay = {"guest": {"name": "a"}, "day": "2027-01-02"}
+            print(raw("typed", 1, 2), raw("record", stay)[1])
+            """, "(1, 2.0, None, False) " + str(
+            {"guest": {"name": "a", "age": 0}, "day": {"$date": "2027-01-02"}, "next": None}))
         self.prints("print(answered)", "[]")
 
-    def test_a_method_that_is_assigned_amid_a_program_is_called(self):
+    def test_a_method_that_is_assigned_during_a_program_is_called(self):
         self.prints("""
             proxy = eidolon.connect("/acct")
             first = proxy.echo(1)

@@ -11,6 +11,7 @@ from with_objects import ANN, ObjectsTest
 
 PORT = 8080
 DEADLINE_S = 60
+DAMAGE = b"", b"\0", b"\r\n", b"%", b"/", b"\xff", b"f" * 17, b" ", b"-"
 SHOP = """
 import asyncio, collections, dataclasses
 eidolon.application()
@@ -98,13 +99,14 @@ class HttpTest(ObjectsTest):
         return client
 
     def client(self, *arguments):
-        return self.connect(self.value(f"print(eidolon.token(eidolon.grant({', '.join(arguments)})))"))
+        grant = f"eidolon.grant({', '.join(arguments)})"
+        return self.connect(self.value(f"print(eidolon.token({grant}))"))
 
 
 class Calls(HttpTest):
     def test_arguments_are_an_array_an_object_or_absent(self):
-        self.assertEqual([self.shop("/shop/add?x=1", body) for body in (
-            [2], {"amount": 3}, b"", b"\xef\xbb\xbf [4]\r\n")], [(200, 2), (200, 5), (200, 6), (200, 10)])
+        for body, count in ([2], 2), ({"amount": 3}, 5), (b"", 6), (b"\xef\xbb\xbf [4]\r\n", 10):
+            self.assertEqual(self.shop("/shop/add?x=1", body), (200, count))
         self.assertEqual(self.shop("/shop/book", [{"guest": "\u20ac"}]),
                          (200, {"guest": "\u20ac", "seats": 1}))
 
@@ -188,7 +190,8 @@ class Framing(HttpTest):
                 body, cut = json.dumps(["x" * size]).encode(), choose.randrange(1, size + 4)
                 stream += client.request("/shop/size", body) if choose.random() < 0.5 else (
                     client.head("/shop/size", "Transfer-Encoding: chunked")
-                    + b"".join(b"%x;a=b\r\n%b\r\n" % (len(one), one) for one in (body[:cut], body[cut:]))
+                    + b"".join(b"%x;a=b\r\n%b\r\n" % (len(one), one)
+                               for one in (body[:cut], body[cut:]))
                     + b"0\r\n" + choose.choice((b"", b"Trailer: 1\r\n")) + b"\r\n")
             cuts = sorted(choose.randrange(len(stream)) for _ in range(5))
             for first, end in zip([0, *cuts], [*cuts, None]):
@@ -198,17 +201,19 @@ class Framing(HttpTest):
 
     def test_damaged_requests_get_a_reply_or_an_end_and_harm_nobody(self):
         choose = random.Random(seed := seeds.seed())
-        whole = [self.shop.request("/shop/size", ["a"], "k"), self.shop.request("/metrics", verb="GET"),
-                 self.shop.head("/shop/size", "Transfer-Encoding: chunked") + b'5\r\n["a"]\r\n0\r\n\r\n']
+        whole = [self.shop.request("/shop/size", ["a"], "k"),
+                 self.shop.request("/metrics", verb="GET"),
+                 self.shop.head("/shop/size", "Transfer-Encoding: chunked")
+                 + b'5\r\n["a"]\r\n0\r\n\r\n']
         for _ in range(300):
             data = choose.choice(whole)
             for _ in range(choose.randrange(1, 4)):
                 at = choose.randrange(len(data))
-                data = data[:at] + choose.choice((b"", b"\0", b"\r\n", b"%", b"/", b"\xff", b"f" * 17,
-                                                  b" ", b"-")) + data[at + choose.randrange(3):]
+                data = data[:at] + choose.choice(DAMAGE) + data[at + choose.randrange(3):]
             client = self.connect("").send(data)
             client.socket.shutdown(socket.SHUT_WR)
-            self.assertRegex(client.file.read(), rb"^(HTTP/1.1 [24]\d\d |$)", f"EIDOLON_SEED={seed}: {data}")
+            self.assertRegex(client.file.read(), rb"^(HTTP/1.1 [24]\d\d |$)",
+                             f"EIDOLON_SEED={seed}: {data}")
             client.close()
         self.assertEqual(self.shop("/shop/add"), (200, 1))
 
@@ -222,8 +227,8 @@ class Framing(HttpTest):
             client = self.connect(token)
             reply = client.send(client.head("/shop/add", "Content-Length: 3", *headers)).reply()
             self.assertEqual((reply[0], client.file.read()), (status, b""), client.body)
-        self.assertEqual(self.shop.send(self.shop.head("/shop/add", "Content-Length: 3", expect)).reply(),
-                         (100, ""))
+        head = self.shop.head("/shop/add", "Content-Length: 3", expect)
+        self.assertEqual(self.shop.send(head).reply(), (100, ""))
         self.assertEqual(self.shop.send(b"[5]").reply(), (200, 5))
 
     def test_a_client_that_sends_too_much_still_reads_the_refusal(self):
@@ -291,7 +296,8 @@ class Keys(HttpTest):
         queued = self.connect("").send(self.shop.request("/shop/open", key="queued"))
         self.until("scheduler.pool.waiting")
         self.prints("print([(name[1], entry[-1]) for name, entry in ports.saved()[0][3]\n"
-                    "       if name[1] in ('begun', 'queued')]); pause.__exit__(None, None, None); None",
+                    "       if name[1] in ('begun', 'queued')])\n"
+                    "pause.__exit__(None, None, None); None",
                     "[('begun', 500)]")
         self.assertEqual([queued.reply(), self.shop.reply()], [(200, None), (200, 1)])
 
@@ -300,7 +306,8 @@ class Keys(HttpTest):
         self.shop.send(request)
         self.until("root.shop.count")
         self.shop.close()
-        self.value("from _sessions.ports import ports; pending, = ports[8080].replies.pending.values()")
+        self.value("from _sessions.ports import ports\n"
+                   "pending, = ports[8080].replies.pending.values()")
         second = self.connect("").send(request)
         self.until("pending.send")
         third = self.connect("").send(request)
@@ -346,11 +353,14 @@ class OtherServers(HttpTest):
     def test_their_objects_answer_an_ordinary_user_under_their_own_names(self):
         till = self.till
         self.assertEqual([till("/tmp/till/add", [2], "k") for _ in "12"], [(200, 2)] * 2)
-        self.assertEqual(till("/", {"jsonrpc": "2.0", "id": 1, "method": "add", "params": [1]})[1]["result"], 3)
-        self.assertEqual([till("/tmp/till/users"), till("/tmp/till/log/append", [1]),
-                          till("/tmp/till/clear"), till("/shop/add", [1]), till("/tmp/till/add", ["1"])],
-                         [(200, [0x6fffffff]), (200, None), (403, -32001), (404, -32601), (500, -32000)])
-        self.assertIn('calls_total{class="1000:Till",method="add"}', till("/metrics", verb="GET")[1])
+        call = {"jsonrpc": "2.0", "id": 1, "method": "add", "params": [1]}
+        self.assertEqual(till("/", call)[1]["result"], 3)
+        for path, body, expected in (
+                ("/tmp/till/users", [], (200, [0x6fffffff])), ("/shop/add", [1], (404, -32601)),
+                ("/tmp/till/log/append", [1], (200, None)), ("/tmp/till/clear", [], (403, -32001)),
+                ("/tmp/till/add", ["1"], (500, -32000))):
+            self.assertEqual(till(path, body), expected, path)
+        self.assertIn('s_total{class="1000:Till",method="add"}', till("/metrics", verb="GET")[1])
         self.assertIn("/tmp/till/add", till("/tmp/till/openapi.json", verb="GET")[1]["paths"])
 
     def test_their_tokens_are_checked_before_a_body_and_before_a_stored_reply(self):

@@ -28,7 +28,7 @@ bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)  # wakes the leader
 
 
 def begin(connection: Any, message: Any, thread: int) -> Begun | None:
-    """Takes the turn, unless it has waited for it. None: the request waits, or has been answered."""
+    """Takes the turn, unless it has it. None: the request waits, or has been answered."""
     connection.used, call = time.monotonic(), scheduler.current()
     if call is None and connection.is_http and not connection.prepare():
         return None
@@ -42,7 +42,8 @@ def begin(connection: Any, message: Any, thread: int) -> Begun | None:
     except Exception:
         plan = None  # rpc will meet it again, and report it
     if plan is None or is_item and not plan.may_be_item:
-        return conclude(connection) if call else connection.submit()
+        (conclude if call else type(connection).submit)(connection)
+        return None
     key, has_records = id(plan.turn or target), plan.turn is not None
     if call is None:
         call = scheduler.Call(connection.user, connection.run, connection.answer)
@@ -52,12 +53,14 @@ def begin(connection: Any, message: Any, thread: int) -> Begun | None:
             if not scheduler.begin_here(call):
                 return None
         except errors.Refusal as refusal:
-            return connection.answer(refusal)
+            connection.answer(refusal)
+            return None
         if changes != scheduler.pool.changes or known is not plans.known:
             return begin(connection, message, thread)  # another turn has come in between
     if (call.key != key or call.programs != plan.programs or folders.copies is not None
             or takes_records is not None and takes_records is not has_records):
-        return conclude(connection)
+        conclude(connection)
+        return None
     call.target_id = id(target)
     turns.enter(plan.programs[0])
     if plan.series.slow_runs >= limits.SLOW_RUNS:
@@ -154,6 +157,11 @@ def forget_plans() -> None:
         wake()
 
 
+def catch_up() -> None:
+    if references.table:
+        references.catch_up()
+
+
 def leave_modules() -> None:
     turns.enter(None)
 
@@ -175,7 +183,7 @@ def start(running: Any) -> None:
     hooks = types.SimpleNamespace(
         poll=running.poll, connections=running.connections, acquire=running.changed.acquire,
         release=running.changed.release, start_thread=start_thread, handle=handle,
-        catch_up=lambda: references.table and references.catch_up(), submit=submit,
+        catch_up=catch_up, submit=submit,
         granted=granted, take_granted=take_granted, scan=codec.decoder.scan_once, begin=begin,
         end=end, conclude=conclude, recover=recover, leave=leave_modules)
     running.start_call, running.handlers[bell] = due.append, on_bell

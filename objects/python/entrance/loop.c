@@ -16,12 +16,14 @@
 #include "objects/python/limits.h"
 
 /* Attributes of the hooks, and of a connection. */
+/* clang-format off */
 #define HOOKS(DO)                                                                               \
-    DO(poll)                                                                                    \
-    DO(connections) DO(acquire) DO(release) DO(start_thread) DO(catch_up) DO(handle) DO(submit) \
-        DO(granted) DO(take_granted) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) DO(leave)
+    DO(poll) DO(connections) DO(acquire) DO(release) DO(start_thread) DO(catch_up) DO(handle)   \
+    DO(submit) DO(granted) DO(take_granted) DO(scan) DO(begin) DO(end) DO(conclude) DO(recover) \
+    DO(leave)
 #define NAMES(DO) \
     DO(is_idle) DO(is_busy) DO(is_http) DO(input) DO(line) DO(head) DO(deliver) DO(descriptor)
+/* clang-format on */
 #define MEMBER(name) PyObject *name;
 
 static struct {

@@ -70,7 +70,8 @@ class Peer:
         if verb == "GET":
             return routes.openapi_reply(path, route, client.Proxy(self.token, TIMEOUT_S), None)
         message = routes.request_of(route, body, caller.user)
-        reply = self.relay(caller, codec.serialize(message), {**message, "method": route[1]}, cls)[1]
+        line = codec.serialize(message)
+        reply = self.relay(caller, line, {**message, "method": route[1]}, cls)[1]
         if type(reply) is dict and reply.get("error") is None and "result" in reply:
             return codec.serialize(reply["result"]), 200
         error = errors.from_json(reply.get("error") if type(reply) is dict else None)
@@ -84,7 +85,7 @@ class Peer:
             text = self.exchange(line).strip()
             reply = codec.parse(text) if text or has_id(message) else None
         except (OSError, ValueError) as error:
-            raise Refusal(errors.LOST, f"the object's server gave no valid reply: {error}") from None
+            raise Refusal(errors.LOST, f"its server gave no valid reply: {error}") from None
         failure = reply.get("error") if type(reply) is dict else None
         code = None if failure is None else errors.from_json(failure).code
         caller.has_run = code is None or code in errors.HAVE_RUN

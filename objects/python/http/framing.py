@@ -57,7 +57,7 @@ class Connection(server.Connection):
         self.body = bytearray()  # of those so far
         self.is_admitted = self.is_closing = False
         self.examined = 0  # bytes of the input
-        self.waits_since = 0.0  # for the client, amid a request or a reply
+        self.waits_since = 0.0  # for the client, during a request or a reply
         peer.setsockopt(_socket.IPPROTO_TCP, _socket.TCP_NODELAY, 1)
         super().__init__(port.server, peer, limits.HTTP_USER,
                          lambda _: requests.Caller(limits.HTTP_USER, None))
@@ -259,7 +259,7 @@ class Connection(server.Connection):
             return self.refuse(forwarding.refusal_of(error))
         try:
             if self.use_key():
-                self.send(peer.answer(self.caller, *self.head[:TOKEN], self.line))
+                self.send(peer.answer(self.caller, self.head[VERB], self.head[PATH], self.line))
         except Exception as error:
             self.fail(forwarding.refusal_of(error, self.caller.has_run))
         finally:

@@ -112,8 +112,8 @@ class Table:
 
         A call that only waits for its turn has not run, so its key is free after the move."""
         now = time.monotonic()
-        entries = {**{name: (now, one.checksum, one.account, *LOST)
-                      for name, one in self.pending.items() if one.caller.has_begun()}, **self.stored}
+        entries = {name: (now, one.checksum, one.account, *LOST)
+                   for name, one in self.pending.items() if one.caller.has_begun()} | self.stored
         return sorted(((name, (entry[0] - now, *entry[1:])) for name, entry in entries.items()),
                       key=lambda pair: pair[1][0])
 

@@ -29,6 +29,11 @@ timer = -1
 is_watching = False
 
 
+def family_of(address: str) -> int:
+    """Without an address, IPv6's socket takes both kinds of connection."""
+    return _socket.AF_INET if "." in address else _socket.AF_INET6
+
+
 class Port:
     def __init__(self, number: int) -> None:
         self.number, self.address, self.server = number, "", server.instance()
@@ -37,7 +42,7 @@ class Port:
         self.replies = idempotency.Table(0, 0)
 
     def open(self, address: str) -> None:
-        listener = _socket.socket(_socket.AF_INET if "." in address else _socket.AF_INET6)
+        listener = _socket.socket(family_of(address))
         try:
             listener.setsockopt(_socket.SOL_SOCKET, _socket.SO_REUSEADDR, 1)
             listener.bind((address, self.number))
@@ -107,7 +112,7 @@ def listen(number: int, address: str, key_seconds: float) -> None:
     if not isinstance(key_seconds, (int, float)) or not 0 < key_seconds < math.inf:
         raise ValueError(f"key_seconds must be a positive number, not {key_seconds!r}")
     try:
-        address and _socket.inet_pton(_socket.AF_INET if "." in address else _socket.AF_INET6, address)
+        _socket.inet_pton(family_of(address), address or "::")
     except OSError:
         raise ValueError(f"the address must be one like 127.0.0.1, not {address!r}") from None
     with server.instance().changed:

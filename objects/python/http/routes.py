@@ -4,6 +4,7 @@ The token alone decides which object is called. NAME guards against a client's m
 
 from __future__ import annotations
 
+import codecs
 import itertools
 from collections.abc import Mapping
 
@@ -71,14 +72,16 @@ def aim(reference: references.Reference, route: Route, params: Any) -> requests.
             return None
         items: Any = target
         target = dict.get(items, key, items)
-        if target is items and (target := dict.get(items, access.key_in(items, key), items)) is items:
+        if target is items:
+            target = dict.get(items, access.key_in(items, key), items)
+        if target is items:
             return None
     return target, reference, method, params, b"", b"", key is not None, None
 
 
 def request_of(route: Route, body: bytes, user: int) -> dict[str, Any]:
-    (key, method), params = route, requests.parse(body.removeprefix(b"\xef\xbb\xbf").strip() or b"[]",
-                                                  user)
+    key, method = route
+    params = requests.parse(body.removeprefix(codecs.BOM_UTF8).strip() or b"[]", user)
     if type(params) not in (list, dict):
         raise Refusal(errors.PARAMETERS, "the body must be a JSON array or object of arguments")
     if key is not None:
@@ -136,7 +139,7 @@ def document(reference: references.Reference, path: str) -> Reply:
         if path != "/metrics":
             return openapi_reply(path, route_to(target, path), target, reference.names)
         return metrics_reply(set(map(metrics.name_of, (type(target), *sampled_classes(target)))),
-                             lambda name: reference.permits(name) or reference.permits("rpc.metrics"))
+                             lambda name: any(map(reference.permits, (name, "rpc.metrics"))))
 
     target = reference.target
     access.interface_of(target).check_reachable()

@@ -140,7 +140,8 @@ def saved_references() -> object:
 
 def restore_references(saved: Any) -> list[str]:
     """Returns what the user must know."""
-    if saved:
-        imports.own_module("_rpc.references").restore(one for one in saved if type(one) is not tuple)
-    problems = (imports.own_part("ports").restore(*one) for one in saved or () if type(one) is tuple)
+    if not saved:
+        return []
+    imports.own_module("_rpc.references").restore(one for one in saved if type(one) is not tuple)
+    problems = (imports.own_part("ports").restore(*one) for one in saved if type(one) is tuple)
     return list(filter(None, problems))

@@ -136,7 +136,7 @@ class Interface:
         return self.member(name)[1].__get__(self.target, self.kind)
 
     def item(self, key: Any, method: str) -> object:
-        """For `rpc.item`. A URL has only text, so digits also select an item with an integer key."""
+        """For `rpc.item`. A URL has only text, so digits also select an integer key."""
         mapping = self.target
         if not isinstance(mapping, Mapping) and not self.has_items():
             raise errors.Refusal(errors.NO_METHOD, f"a {self.kind.__name__} is not a mapping")

@@ -77,15 +77,16 @@ class Plans:
     def encode_record(self, value: object) -> object:
         """As `encode`, for an application. The entrance encodes the next of its class itself."""
         made, cls = encode(value, True), type(value)
-        if cls.__bases__ == (object,) and records.is_frozen(cls) and len(self.fields) < limits.PLANS:
+        is_plain = cls.__bases__ == (object,) and records.is_frozen(cls)
+        if is_plain and len(self.fields) < limits.PLANS:
             self.fields[cls] = tuple(records.fields_of(value))
         return made
 
     def make(self, target: object, method: str) -> Plan | None:
         """None: it is not an ordinary method of an ordinary object."""
         interface = access.interface_of(target)
-        if type(interface) is not access.Interface or issubclass(
-                type(target), (*access.UNREACHABLE, client.Proxy)) or not interface.may_call(method):
+        if (type(interface) is not access.Interface or not interface.may_call(method)
+                or issubclass(type(target), (*access.UNREACHABLE, client.Proxy))):
             return None
         definer, member = interface.member(method)
         if type(member) not in (types.FunctionType, types.MethodDescriptorType):
@@ -123,7 +124,8 @@ def step_of(hint: Any, names: Any, place: str, otherwise: Callable[[Any], object
     from _rpc import building
 
     def build(name: str, value: object) -> object:
-        return building.Builder().build(value, *hints[name], f"{place}.{name}")
+        hint, names = hints[name]
+        return building.Builder().build(value, hint, names, f"{place}.{name}")
 
     cls = building.resolve(hint, names)
     if cls is object:
@@ -131,6 +133,8 @@ def step_of(hint: Any, names: Any, place: str, otherwise: Callable[[Any], object
     if not records.is_frozen(cls) or level == limits.PLANNED_LEVELS:
         return cls if any(cls is one for one in UNCHANGED) else None, None, None, None, otherwise
     hints, (public, required) = building.hints_of(cls), building.fields_of(cls)
-    steps = {name: step_of(*hints[name], f"{place}.{name}", functools.partial(build, name), level + 1)
+    steps = {name: step_of(*hints[name], f"{place}.{name}", functools.partial(build, name),
+                           level + 1)
              for name in (field.name for field in public if field.init)}
-    return None, steps, tuple(required), functools.partial(building.construct, place, cls), otherwise
+    constructor = functools.partial(building.construct, place, cls)
+    return None, steps, tuple(required), constructor, otherwise

@@ -134,9 +134,10 @@ def grant(target: object, user: int, names: object, parent: Reference | None = N
 def of_item(item: object, user: int, parent: Reference) -> Reference:
     """It permits what the reference to its mapping does, and ends with that."""
     with lock:
-        known = (table[token] for token in children.get(parent.token, ()))
-        return next((one for one in known if one.target is item and one.user == user),
-                    None) or grant(item, user, None, parent)
+        for known in map(table.__getitem__, children.get(parent.token, ())):
+            if known.target is item and known.user == user:
+                return known
+        return grant(item, user, None, parent)
 
 
 def release(tokens: Iterable[str]) -> int:

@@ -314,7 +314,8 @@ class Request:
             raise outcome.error
         if isinstance(outcome.result, types.CoroutineType) and access.interface_of(
                 self.target).is_users_method(self.method):
-            return await self.complete(outcome.result, getattr(type(self.target), self.method, None))
+            function = getattr(type(self.target), self.method, None)
+            return await self.complete(outcome.result, function)
         return outcome.result
 
     async def complete(self, coroutine: Coroutine[Any, Any, Any], function: object) -> Any:
@@ -362,7 +363,7 @@ class Request:
             raise self.target
         self.caller.token = references.find(token if type(token) is str else "").token
 
-    def rpc_item(self, key: object, method: object, params: object, /) -> tuple[str, Any]:
+    def rpc_item(self, key: object, method: Any, params: object, /) -> tuple[str, Any]:
         """Makes the item this request's object, and takes its turn."""
         if type(method) is not str or method.startswith("rpc.") or type(params) not in (list, dict):
             raise Refusal(errors.PARAMETERS, "an item takes one of its own methods, and an array "

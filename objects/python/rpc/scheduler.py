@@ -118,8 +118,8 @@ def claim(target: object, is_limited: bool = True) -> bool:
 
 
 def begin_here(call: Call) -> bool:
-    """Starts an aimed call in this thread, if it is next; `finish` ends it. False: it waits like any
-    other, and then gets its `start`. Raises Refusal."""
+    """Starts an aimed call in this thread, if it is next; `finish` ends it. False: it waits like
+    any other, and then gets its `start`. Raises Refusal."""
     with pool.lock:
         if not (pool.started or pool.waiting or pool.pauses) or (
                 is_free(call) and may_have_thread(call.user)
