@@ -116,11 +116,6 @@ def interrupt(target: object) -> None:
         raise ValueError("no call runs on this object")
 
 
-def forget_plans() -> None:
-    if (turns := imports.shared.get("_rpc.turns")) and hasattr(turns, "forget_plans"):
-        turns.forget_plans()
-
-
 def recover(number: int) -> None:
     """Ends the call or the pause, if any, in which this thread has got a fatal signal."""
     scheduler = imports.shared.get("_rpc.scheduler")

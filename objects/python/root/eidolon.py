@@ -178,7 +178,6 @@ def application(name: str | None = None) -> None:
     names = _sys._getframe(1).f_globals
     if _in_session():
         _sessions_part("modules").declare(names)
-        _sessions_part("calls").forget_plans()
     else:
         __import__("_rpc.turns").turns.declare(names)
 

@@ -182,6 +182,11 @@ def source_of(names: dict[str, Any]) -> Source | None:
     return loaded and program.sources.get(names.get("__name__"), loaded)
 
 
+def forget_plans() -> None:
+    if (turns := imports.shared.get("_rpc.turns")) and hasattr(turns, "forget_plans"):
+        turns.forget_plans()
+
+
 def declare(names: dict[str, Any]) -> None:
     """`eidolon.application()`, called by code with these globals."""
     program = names.get("__program__") or current
@@ -191,6 +196,7 @@ def declare(names: dict[str, Any]) -> None:
     program = names.setdefault("__program__", program).application or program
     package = str(names.get("__package__") or "").partition(".")[0]
     program.turns.setdefault(package, Turn(program))
+    forget_plans()
 
 
 # --- Projects

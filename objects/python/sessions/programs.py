@@ -10,7 +10,7 @@ import traceback
 
 import _world
 
-from _sessions import calls, compat, folders, imports, modules, session, streams, wishes
+from _sessions import compat, folders, imports, modules, session, streams, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -117,7 +117,7 @@ def attempt(function: Callable[..., object], *arguments: object) -> BaseExceptio
         return error
     finally:
         _world.forget_interrupts()
-        calls.forget_plans()  # they would keep alive the classes that it has dropped
+        modules.forget_plans()  # they would keep alive the classes that it has dropped
         if folders.copies is not None:
             folders.copies.end_program()
     return None
