@@ -4,8 +4,9 @@
     tests/bench/object_peers.py [SYSTEM...] [ROW...]      by default all of each
 
 Systems: eidolon restate workerd evicting qemu; `evicting` is workerd with its default settings.
-Rows: counters bookings one-counter one-client kill. The last two systems have only the first row,
-unless you name others. RUN_S is the length of each row. Results: build/bench/objects.json."""
+Rows: counters bookings one-counter one-client kill size. The last two systems have only the first
+row, unless you name others, and only eidolon has the last. RUN_S is the length of a row of rates.
+Results: build/bench/objects.json."""
 
 import os
 import signal
@@ -18,11 +19,13 @@ sys.dont_write_bytecode = True
 
 from instruments import load  # noqa: E402 (first: it finds tests/qemu)
 
+import object_size  # noqa: E402
 import object_systems as systems  # noqa: E402
 from report import save_json, show_ns  # noqa: E402
 from servers import BUILD  # noqa: E402
 
-RUN_S = float(os.environ.get("RUN_S") or (3 if os.environ.get("QUICK", "") in ("", "0") else 1))
+IS_QUICK = os.environ.get("QUICK", "") not in ("", "0")
+RUN_S = float(os.environ.get("RUN_S") or (1 if IS_QUICK else 3))
 SYSTEMS = {"eidolon": systems.Eidolon, "restate": systems.Restate, "workerd": systems.Workerd,
            "evicting": systems.EvictingWorkerd, "qemu": systems.EidolonOnQemu}
 PEERS = ("restate", "workerd")
@@ -30,7 +33,8 @@ PEERS = ("restate", "workerd")
 RATES = {"counters": ("counters", 32, None, PEERS, 4), "bookings": ("shows", 32, None, PEERS, 2),
          "one-counter": ("counters", 32, 1, PEERS, 2),
          "one-client": ("counters", 1, None, ("restate",), 3)}
-ROWS = (*RATES, "kill")
+ROWS = (*RATES, "kill", "size")
+SIZE_AIMS = {"run": 0.1, "a changed method": 0.1, "a conversion of all": 11}  # seconds
 PAGES_AIM = 10  # for a call, with 32 clients
 
 
@@ -46,8 +50,20 @@ def isolate(names):
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
+def measure_size():
+    def report(text, work, **figures):
+        print(f"  {text}", flush=True)
+        results[work] = figures
+
+    results = {}
+    object_size.measure(report, object_size.QUICK_COUNT if IS_QUICK else object_size.COUNT)
+    return results
+
+
 def measure(name, rows):
     """Yields each row with its result."""
+    if not (rows := [row for row in rows if row != "size"]):
+        return
     with SYSTEMS[name]() as system:
         is_warm = set()
         for row in rows:
@@ -91,6 +107,10 @@ def show_table(results):
              f"aim {PAGES_AIM}: {'met' if pages <= PAGES_AIM else 'MISSED'}")
     line("kill: pause in seconds", "kill", "pause_s", ".3f")
     line("kill: failed calls", "kill", "failed", "d")
+    for row, aim in SIZE_AIMS.items():
+        if row in ours:
+            line(f"{row}: wait, s", row, "wait_s", ".3f",
+                 f"aim {aim}: {'met' if ours[row]['wait_s'] <= aim else 'MISSED'}")
 
 
 def main(words):
@@ -107,6 +127,8 @@ def main(words):
     for name in names:
         only_first = name in ("evicting", "qemu") and not set(words) & set(ROWS)
         results[name] = dict(measure(name, rows[:1] if only_first else rows))
+        if name == "eidolon" and "size" in rows:
+            results[name].update(measure_size())
         save_json(results, os.path.join(BUILD, "objects.json"))
     show_table(results)
 

@@ -139,11 +139,6 @@ def measure(report, count):
         require_host(cluster, leader)
 
 
-def measure_size(peers):
-    measure(lambda line, **row: peers.add("object-size", line, **row),
-            QUICK_COUNT if peers.quick else COUNT)
-
-
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the cluster is removed
     measure(lambda line, **row: print(line, flush=True), int((*sys.argv, COUNT)[1]))

@@ -14,7 +14,7 @@ for _name in "_sessions", "_rpc":
     _spec: Any = PathFinder.find_spec(_name, __path__)
     sys.modules[_name] = module_from_spec(_spec)
 sys.modules["_world"] = _platform
-for _name in "imports", "modules", "session":
+for _name in "imports", "modules", "ports", "session":
     sys.modules[f"_sessions.{_name}"] = vars(sys.modules["_sessions"])[_name] = _platform
 
 from eidolon._api import *  # noqa: E402, F401, F403

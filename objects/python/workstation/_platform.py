@@ -1,4 +1,4 @@
-"""Stands for the C module `_world`, and for `imports`, `modules` and `session` of `_sessions`.
+"""Stands for the C module `_world`, and for the parts of `_sessions` that need a world.
 
 A workstation has one set of modules, no sessions, and no cluster."""
 
@@ -72,6 +72,13 @@ def own_part(name: str) -> Any:
 
 def declare(*arguments: Any) -> None:
     own_module("_rpc.turns").declare(*arguments)
+
+
+def listen(*arguments: object) -> None:
+    """A test opens no port, but may run the program that does."""
+
+
+unlisten = listen
 
 
 def is_interpreter() -> bool:
