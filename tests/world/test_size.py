@@ -41,9 +41,9 @@ class SizeTest(ProjectTest):
     def setUp(self):
         """Each test makes its own world."""
 
-    def start(self, count=COUNT, **options):
+    def start(self, count=COUNT, source=SHOP, **options):
         self.new_world(memory_mib=160, **options)
-        self.deploy({"shop.py": SHOP, "main.py": MAIN})
+        self.deploy({"shop.py": source, "main.py": MAIN})
         self.call("/shop", "fill", count)
         self.run_source(WATCH)
 
@@ -116,12 +116,12 @@ for _ in range(2 * eidolon.memory()[0] >> 22):
                      "MemoryError", "Nothing was deployed")
         self.check("{one.count for one in root.shop.counters.values()}, shop.converted", ({0}, []))
 
-    def test_import_needs_no_full_collection(self):
-        self.start(10)
+    def test_import_converts_no_garbage_and_needs_no_full_collection(self):
+        self.start(10, SHOP + "import gc\nlost = Till(); lost.own = lost; gc.collect(1); del lost")
         for script in SCRIPTS.values():
             self.run_source(script, "export")
         lines = self.run_source(f"write_archive('{b'/shop'.hex()}')", "export")
-        self.start(60_000)
+        self.start(60_000, with_upgrade("Till", "converted.append(vars(self))"))
         for source in (SCRIPTS["restore"], SCRIPTS["archive"],
                        f"coming = ArchiveImport('{b'/old'.hex()}')",
                        *(f"coming.take('{piece}')" for piece in re.findall("^p (.*)", lines, re.M)),
@@ -130,3 +130,4 @@ for _ in range(2 * eidolon.memory()[0] >> 22):
         self.run_source("eidolon.stop('import')")
         self.check_no_full_collection()
         self.check("{type(one) for one in root.old.counters.values()} == {shop.Counter}")
+        self.check("shop.converted", [{}])

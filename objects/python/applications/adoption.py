@@ -79,6 +79,7 @@ def module_for(cls: type, sources: dict[str, Any], application: Any) -> str | No
 def find_copies(application: Any, sources: dict[str, Any], skipped: Container[int] = (),
                 roots: Iterable[object] = ()) -> Private:
     """Return pairs of a class and the module that defines its successor, bases first.
+    Neither they nor their instances are garbage.
 
     `skipped`: ids of classes. `roots`: what may lead to the others, beside `root`."""
     def search() -> Private:
@@ -95,7 +96,9 @@ def find_copies(application: Any, sources: dict[str, Any], skipped: Container[in
                 found.append(cls)
         return found
 
-    copies = heap.without_garbage(search, [*roots, tree.root, imports.shared])
+    roots = [*roots, tree.root, imports.shared]
+    copies = heap.without_garbage(search, roots)
+    heap.release([heap.without_garbage(lambda: heap.instances(heap.subclasses(copies)), roots)])
     return Private(Private([cls, module_for(cls, sources, application)])
                    for cls in sorted(copies, key=lambda cls: len(cls.__mro__)))
 
@@ -145,7 +148,7 @@ class Adoption:
         for _, name in homes:
             if name in self.application.sources:
                 __import__(name)
-        has_room = functools.cache(lambda: not heap.instances(
+        has_room = functools.cache(lambda: not self.deployment.instances(
             heap.subclasses(pair[1] for pair in pairs if not issubclass(pair[1], enum.Enum))))
         classes: dict[int, Private] = {}  # by the id of their globals
         starts, seen = list(homes), set[int]()
@@ -164,7 +167,7 @@ class Adoption:
         plan, titles = self.deployment.plan, {id(names): name for names, name in homes}
         left = Private(cls for names, name in homes for cls in modules.classes_in(names, name)
                        if modules.program_of_class(cls) is names["__program__"])
-        for cls in set(map(type, heap.instances(left))):
+        for cls in set(map(type, self.deployment.instances(left))):
             plan.lose(f"{cls.__module__}.{cls.__qualname__}", "has instances, but is not deployed",
                       f"To keep them, deploy it, or `{cls.__name__} = NEW_NAME` in its module",
                       "to leave them with their old code")

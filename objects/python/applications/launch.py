@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from types import CodeType
 from typing import Any
 
-from _sessions import applications, deployment, heap, modules, update
+from _sessions import applications, deployment, heap, imports, modules, update
 from _sessions.applications import Application, by_project, say
 from _sessions.plan import Plan, Refused
 from _sessions.statements import File
@@ -20,7 +20,8 @@ def leave(plan: Plan, application: Application, wanted: set[tuple[str, str]] | N
     found = [cls for name, module in application.loaded().items()
              for cls in modules.classes_in(vars(module), name)
              if wanted is None or (name, cls.__qualname__) in wanted]
-    if kinds := {type(one).__qualname__ for one in heap.instances(found)}:
+    objects = heap.without_garbage(lambda: heap.instances(found), [imports.shared])
+    if kinds := {type(one).__qualname__ for one in objects}:
         plan.lose(application.title(), f"has objects of {', '.join(sorted(kinds))}, which would "
                   f"keep their old code, because {why}", keep, "to leave them as they are")
 
