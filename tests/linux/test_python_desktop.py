@@ -108,6 +108,25 @@ class Files(DesktopTest):
         self.assertIn("has changed since", self.client.answer("undo")["error"])
         self.assertEqual(self.shell("cat a 'a 2'"), "old\nold\nmore")
 
+    def test_a_rename_is_undone_with_later_edits_and_a_copy_keeps_later_work(self):
+        self.shell("mkdir -p d/e; echo one > d/e/a")
+        self.client.value("move", path=["d", "e", "a"], to=[], name="b")
+        self.client.edit(["b"], 3, 0, " two")
+        self.client.value("undo")
+        self.client.value("copy", path=["d"], to=[])
+        self.client.value("undo")
+        self.assertEqual(self.client.value("copy", path=["d"], to=[]), "d 2")
+        self.shell("echo three >> 'd 2/e/a'")
+        self.assertIn("a has changed since", self.client.answer("undo")["error"])
+        self.assertEqual(self.shell("cat 'd 2/e/a'"), "one two\nthree")
+
+    def test_the_birth_time_of_a_file_stays_when_it_is_edited(self):
+        modified = int(self.shell("echo one > a; stat -c %Y a"))
+        created = self.client.value("created", path=["a"])
+        self.assertAlmostEqual(created, modified, delta=2)
+        self.client.edit(["a"], 3, 0, " two")
+        self.assertEqual(self.client.value("created", path=["a"]), created)
+
     def test_the_systems_folders_come_when_asked_for_and_stay_where_they_are(self):
         self.assertEqual(self.client.watch([]), {})
         self.assertEqual(self.client.watch("@system")["/etc"][0], "folder")

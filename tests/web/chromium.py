@@ -184,6 +184,12 @@ class Page:
                 new DragEvent('drop', {dataTransfer: data, bubbles: true, cancelable: true}));""",
                 selector, name, base64.b64encode(content).decode())
 
+    def drop_paths(self, place, *paths):
+        """Real files and directories, as from a file manager."""
+        data = {"items": [], "files": paths, "dragOperationsMask": 1}
+        for kind in "dragEnter", "dragOver", "drop":
+            self.devtools("Input.dispatchDragEvent", type=kind, x=place[0], y=place[1], data=data)
+
     def type(self, text):
         """Text, or a key's name; with '+' between keys that are pressed together."""
         names = text.split("+") if len(text) > 1 else [text]

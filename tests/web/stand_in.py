@@ -25,6 +25,7 @@ class File:
         self.text = isinstance(value, str)
         self.data = bytearray(value.encode() if self.text else value)
         self.made, self.count = (0, value), 0  # for programs, after so many changes
+        self.created_at = time.time()
 
     def __len__(self):
         return len(self.data)
@@ -34,6 +35,9 @@ class File:
 
     def __eq__(self, other):
         return self is other or (type(other) is File and self.data == other.data)
+
+    def created(self):
+        return self.created_at
 
     def socket(self):
         return None

@@ -3,6 +3,7 @@
 import shlex
 
 import test_page
+from stand_in import File
 from test_page import PageTest
 
 setUpModule, tearDownModule = test_page.setUpModule, test_page.tearDownModule
@@ -33,15 +34,26 @@ class HistoryTest(PageTest):
         page.type(".txt")
         page.find(".history .command", "eidolon get DIR notes.txt --at 7 --to notes-7.txt")
 
-    def test_name_is_one_word_for_the_shell(self):
+    def earlier_versions(self, name, created):
         self.world.moments = MOMENTS
-        name = "it's; $(true)"
-        self.root[name] = "now"
+        self.root[name] = file = File("now")
+        file.created_at = created
         page = self.page()
         page.click(".thing")
         page.js("document.querySelector('.thing').dispatchEvent("
                 "new MouseEvent('contextmenu', {bubbles: true}))")
         page.click(".menu button", "Earlier versions")
+        return page
+
+    def test_restore_point_from_before_the_file_is_marked_and_not_preselected(self):
+        page = self.earlier_versions("new", created=1700001201)
+        page.find(".history button", "before it was created")
+        page.find(".ways p", "Choose a restore point")
+        self.assertIsNone(page.js("return document.querySelector('[aria-pressed=true]')"))
+
+    def test_name_is_one_word_for_the_shell(self):
+        name = "it's; $(true)"
+        page = self.earlier_versions(name, created=1700000000)
         page.find(".history .command", "eidolon get")
         line = page.js("return document.querySelector('.history .command code').textContent")
         self.assertEqual(shlex.split(line)[3:], [name, "--at", "8", "--to", name + "-8"])

@@ -5,11 +5,11 @@ import tempfile
 import unittest
 
 from chromium import Browser, Page, find_browser, wait
+from editing import TEXT, VIEW, put_cursor
 from server import Server
 from sets import slow
 from stand_in import Directory
 
-TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"
 SAYS = """[...document.querySelectorAll('.xterm-rows')]
     .some((rows) => rows.textContent.includes(arguments[0]))"""
 
@@ -54,7 +54,7 @@ class ThingsTest(PageTest):
         page = self.page()
         page.find(".lead", "nothing to save: everything persists as you type")
         page.click(".first", "note")
-        page.find(".CodeMirror")
+        page.find(".cm-editor")
         page.type("milk, eggs")
         self.until(lambda: self.root.get("note.txt") == "milk, eggs", "the note")
         page.find(".state", "Saved")
@@ -66,7 +66,7 @@ class ThingsTest(PageTest):
             late.append((client, text)) if '"op":"read"' in str(text) else bring(client, text))
         page = self.page()
         page.click(".first", "note")
-        page.wait("document.activeElement.closest('.CodeMirror') !== null")
+        page.wait("document.activeElement.closest('.cm-editor') !== null")
         page.type("milk")
         page.wait(TEXT + " === 'milk'")
         self.until(lambda: late, "the page reads the text")
@@ -264,11 +264,10 @@ class SurvivalTest(PageTest):
         pages[0].double_click(".thing", "note")
         for page in pages:
             page.wait(TEXT + " === 'one\\ntwo\\n'")
-            page.js("document.querySelector('.CodeMirror').CodeMirror.focus()")
         for number in range(5):
-            for page, line in zip(pages, (0, 1)):
-                page.js("""const m = document.querySelector('.CodeMirror').CodeMirror;
-                    m.replaceRange(arguments[1], {line: arguments[0]}, undefined, '+input');""",
+            for page, line in zip(pages, (1, 2)):
+                page.js(f"""const view = {VIEW}, from = view.state.doc.line(arguments[0]).to;
+                    view.dispatch({{changes: {{from, insert: arguments[1]}}}});""",
                         line, str(number))
         self.until(lambda: self.root.note == "one01234\ntwo01234\n", "what both wrote")
         for page in pages:
@@ -338,7 +337,7 @@ class SizesTest(PageTest):
         page = self.page()
         page.double_click(".thing", "book")
         page.wait(TEXT + "?.length === arguments[0]", len(self.root.book))
-        page.js("document.querySelector('.CodeMirror').CodeMirror.execCommand('goDocEnd')")
+        put_cursor(page)
         page.type("The end.")
         self.until(lambda: self.root.book.endswith("book.\nThe end."), "the end")
 
@@ -349,7 +348,7 @@ class SizesTest(PageTest):
         page.js("""const thing = document.querySelector('.thing');
             for (const type of ['pointerdown', 'pointerup']) thing.dispatchEvent(
                 new PointerEvent(type, {pointerType: 'touch', bubbles: true, button: 0}));""")
-        page.find(".CodeMirror", "short")
+        page.find(".cm-editor", "short")
         self.assertTrue(page.js("""const window = document.querySelector('.window');
             return window.clientWidth === innerWidth && window.clientLeft === 0;"""))
         page.click(".bar .home")

@@ -42,7 +42,7 @@ class SystemPageTest(with_python.PythonTest):
 
     def test_a_note_is_a_file_and_what_a_program_adds_to_it_appears(self):
         self.page.click(".first", "note")
-        self.page.find(".CodeMirror")
+        self.page.find(".cm-editor")
         self.page.type("milk")
         wait(lambda: self.shell("cat note.txt") == "milk", "the note")
         self.shell("printf ', eggs' >> note.txt; mkdir made")

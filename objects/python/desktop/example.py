@@ -90,12 +90,11 @@ def make(things: Things, name: Any = None) -> list:
     path of its program."""
     if name == "tank":
         if TANK_PROGRAM not in things.root:
-            steps = [(things.root, TANK_PROGRAM, TANK)]
-            things.change("creation of the example", steps)
+            things.change("creation of the example", [([TANK_PROGRAM], TANK)])
         return [TANK_PROGRAM]
     if FOLDER not in things.root:
         folder = things.folder()
         folder["turns a minute"], folder["angle"], folder["light"] = 6, 0.0, 0
         folder[PROGRAM] = SOURCE
-        things.change("creation of the example", [(things.root, FOLDER, folder)])
+        things.change("creation of the example", [([FOLDER], folder)])
     return [FOLDER, PROGRAM]

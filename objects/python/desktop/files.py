@@ -3,13 +3,9 @@ elsewhere they are plain values. Whoever looks at them here makes no copy of the
 
 from __future__ import annotations
 
-from __future__ import annotations
+from typing import Any
 
 from _kept import file, held, listing
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
 
 __all__ = ["file", "held", "listing"]
 

@@ -3,16 +3,11 @@ Whatever those left there is read with care: what is no window is not shown."""
 
 from __future__ import annotations
 
-from __future__ import annotations
-
 import json
+from typing import Any
 
 from .limits import PLACES_MAX, WINDOW_BYTES_MAX, WINDOWS_MAX
-from .things import Refused, Things
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
+from .things import Refused, Things, followed
 
 
 def _table(things: Things, name: str) -> dict:
@@ -20,7 +15,7 @@ def _table(things: Things, name: str) -> dict:
     if things.refusal():
         return things.spare_layout.setdefault(name, {})
     root = things.root
-    if "desktop" not in root or not things.is_folder(root["desktop"]):
+    if "desktop" not in root or not things.is_directory(root["desktop"]):
         root["desktop"] = things.folder()
     desktop = root["desktop"]
     if name not in desktop or not isinstance(desktop[name], dict):
@@ -79,8 +74,8 @@ def follow(things: Things, old: list, new: list) -> None:
     its icon stays where it lies."""
     for window in _table(things, "windows").values():
         path = window.get("path") if isinstance(window, dict) else None
-        if isinstance(path, list) and path[: len(old)] == old:
-            window["path"] = new + path[len(old) :]
+        if isinstance(path, list):
+            window["path"] = followed(path, old, new)
     table = _table(things, "places")
     if len(old) == len(new) == 1 and old[0] in table:
         table[new[0]] = table.pop(old[0])

@@ -13,7 +13,7 @@ import time
 import eidolon
 
 from . import example, layout, plant, system, texts
-from .files import file_of, is_text, state
+from .files import file, file_of, is_text, state
 from .limits import (
     ARGUMENTS_MAX,
     CALLS_MAX,
@@ -28,7 +28,7 @@ from .limits import (
 from .plots import Plots, now_ms
 from .served import Servers
 from .shown import contents_of, cut, kind_of, plain, show
-from .things import GONE, Refused, Things, check_name, check_path
+from .things import GONE, Refused, Things, check_name, check_path, followed
 from .watching import Watching
 
 TYPE_CHECKING = False
@@ -50,6 +50,8 @@ class Desktop:
         self.answers: dict[int, list] = {}  # that a browser did not take yet
         self.programs: dict[str, Any] = {}  # sessions to the paths of what runs in them
         self.editors = texts.Editors()
+        self.pages: dict[int, str] = {}  # by browser; a page outlives its connections
+        self.things.on_move = self._follow
         self.readings: dict[tuple, texts.Reading] = {}  # by browser and editor
         self.calls, self.began_ms = 0, now_ms()
         self.node, self.resumed = eidolon.node(), browser.resumed()[0]
@@ -67,6 +69,7 @@ class Desktop:
             self.watching.gone(client)
             self.uploads.pop(client, None)
             self.answers.pop(client, None)
+            self.pages.pop(client, None)
             for key in [key for key in self.readings if key[0] == client]:
                 del self.readings[key]
         elif client and text is True:
@@ -146,8 +149,7 @@ class Desktop:
                 told.append(("main", 0, self.began_ms, refusal))
             return [("%s/%s/%s" % f[:3], [f[0], f[2], cut(f[3], 1000)]) for f in told]
         if name == "@undo":
-            steps = self.things.undone
-            return [("what", steps[-1][0])] if steps else []
+            return [(action.page, action.what) for action in self.things.undone]
         if name == "@control":
             return plant.show(self.browser)
         if name == "@system":
@@ -209,6 +211,7 @@ class Desktop:
             operation = getattr(self, "op_" + str(request.get("op")), None)
             if operation is None:
                 raise Refused("This world does not support that: it is older than the page.")
+            self.things.actor = self.pages.get(client, client), request.get("action")
             value = operation(client, request)
             if value is not _LATER:
                 self._answer(client, number, value=value)
@@ -249,21 +252,29 @@ class Desktop:
     def op_unwatch(self, client: int, request: dict) -> None:
         self.watching.end(client, request.get("path"))
 
+    def op_locate(self, client: int, request: dict) -> list:
+        editor = self.editors.use(request.get("editor"), client, check_path(request.get("path")))
+        editor.client = client
+        return editor.path
+
     def op_read(self, client: int, request: dict) -> Any:
         path = check_path(request.get("path"))
         start, most = request.get("from", 0), request.get("most", PIECE_PLAIN_BYTES_MAX)
         editor = request.get("editor")
         reading = self.readings.get((client, str(editor)))
+        known = self.editors.get(str(editor))
         if reading is None or start == 0 or editor is None:
             watched = self.watching.watched.get(json.dumps(path))
             if watched:
                 self.watching.refresh(watched)
+            if known and known.path != path:
+                raise Refused("That text was moved.")
             reading = texts.Reading(self.things.find(path), watched.rev if watched else 0)
         piece = reading.read(start, most)
         self.readings.pop((client, str(editor)), None)
         if editor is not None and reading.left > 0:
             self.readings[client, str(editor)] = reading
-        piece["rev"], piece["step"] = reading.rev, self.editors.last(editor)
+        piece["rev"], piece["step"] = reading.rev, known.step if known else 0
         return piece
 
     def op_edit(self, client: int, request: dict) -> Any:
@@ -273,6 +284,9 @@ class Desktop:
         if watched is None:
             raise Refused("A text must be watched before it is edited.")
         self.watching.refresh(watched)
+        editor = self.editors.use(request.get("editor"), client, path)
+        if editor.client != client:  # a late step of an old connection would be taken twice
+            return {"changed": True}
         if watched.rev != request.get("rev"):
             return {"changed": True, "rev": watched.rev}
         holder, old = self.things.find(path[:-1]), self.things.find(path)
@@ -284,7 +298,7 @@ class Desktop:
         texts.edit(text, *edit)
         if text is not old:
             self.things.store(holder, path[-1], text)
-        self.editors.note(request.get("editor"), request.get("step"))
+        editor.step = request.get("step", 0)
         self.watching.refresh(watched, edit, client)
         self.watching.touched(path)
         return {"rev": watched.rev}
@@ -299,10 +313,10 @@ class Desktop:
         if served := self.servers.find(holder):
             return self._call_beside(client, request, served.method("rpc.set"), [path[-1], value])
         self.things.check_local(path)
-        if isinstance(old, tuple) or self.things.is_folder(old):
+        if isinstance(old, tuple) or self.things.is_directory(old):
             raise Refused("That cannot be changed as a whole.")
-        if self.things.is_folder(holder):
-            self.things.change("change of %s" % path[-1], [(holder, path[-1], value)])
+        if self.things.is_directory(holder):
+            self.things.change("change of %s" % path[-1], [(path, value)])
         else:
             self.things.store(holder, path[-1], value)
         self._changed(path)
@@ -345,9 +359,25 @@ class Desktop:
         if watched:
             self.watching.refresh(watched)
 
+    def _follow(self, old: list, new: list) -> None:
+        """Something has moved. Pages hear of its windows and its place first, so that no editor
+        takes it for deleted, and its icon does not jump."""
+        layout.follow(self.things, old, new)
+        self.editors.follow(old, new)
+        self.programs = {name: followed(path, old, new) for name, path in self.programs.items()}
+        self._refresh_topic("@windows")
+        self._refresh_topic("@places")
+
+    def op_page(self, client: int, request: dict) -> None:
+        self.pages[client] = cut(str(request.get("page")))
+
+    def op_created(self, client: int, request: dict) -> float | None:
+        value = self.things.find(request.get("path"))
+        return value.created() if type(value) is file else None
+
     def op_new(self, client: int, request: dict) -> str:
         """Something empty of a kind; the name that it got."""
-        into, kind = self.things.find_folder(request.get("path")), request.get("kind")
+        into, kind = self.things.find_directory(request.get("path")), request.get("kind")
         if kind == "folder":
             value = self.things.folder()
         elif kind in _EMPTY:
@@ -355,18 +385,14 @@ class Desktop:
         else:
             raise Refused("That kind of object cannot be created here.")
         name = self.things.free_name(into, check_name(request.get("name")))
-        self.things.change("creation of %s" % name, [(into, name, value)])
+        self.things.change("creation of %s" % name, [(request["path"] + [name], value)])
         self._changed(request["path"] + [name])
         return name
 
     def op_move(self, client: int, request: dict) -> str:
         path, into = check_path(request.get("path")), check_path(request.get("to"))
         name = self.things.move(path, into, request.get("name", path[-1] if path else ""))
-        layout.follow(self.things, path, into + [name])
-        self._refresh_topic("@windows")
-        self._refresh_topic("@places")  # before the new name is told: its icon does not jump
-        self._changed(path)
-        self._changed(into + [name])
+        self.watching.refresh_all()
         return name
 
     def op_copy(self, client: int, request: dict) -> str:
@@ -381,15 +407,14 @@ class Desktop:
             self._changed(path)
 
     def op_undo(self, client: int, request: dict) -> str:
-        what, moved = self.things.undo()
-        if moved:
-            layout.follow(self.things, moved[1], moved[0])
-        self.watching.refresh_all()
-        return what
+        try:
+            return self.things.undo()
+        finally:
+            self.watching.refresh_all()
 
     def op_upload(self, client: int, request: dict) -> Any:
         """A piece of a file; with the last one it is there, under the name that is answered."""
-        into = self.things.find_folder(request.get("path"))
+        into = self.things.find_directory(request.get("path"))
         name, last = check_name(request.get("name")), bool(request.get("last"))
         if "size" in request:
             texts.check_room(name, request["size"])
@@ -397,8 +422,12 @@ class Desktop:
         if whole is None:
             return None
         name = self.things.free_name(into, name)
-        self.things.change("upload of %s" % name, [(into, name, whole)])
-        self._changed(request["path"] + [name])
+        path = request["path"] + [name]
+        self.things.change("upload of %s" % name, [(path, whole)])
+        if editor := self.editors.get(str(request.get("editor"))):  # its text was deleted
+            editor.step = request.get("step", 0)
+            self._follow(editor.path, path)
+        self._changed(path)
         return name
 
     def op_example(self, client: int, request: dict) -> Any:

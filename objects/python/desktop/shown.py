@@ -35,7 +35,7 @@ _SIZED = ("bytes", "folder", "list", "dict", "set")
 def kind_of(things: Things, name: Any, value: Any) -> str:
     if is_text(value):
         return "program" if isinstance(name, str) and name.endswith(".py") else "text"
-    if things.is_folder(value):
+    if things.is_directory(value):
         return "folder"
     if things.servers.find(value):
         return "object"

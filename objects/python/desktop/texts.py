@@ -3,11 +3,10 @@ UTF-8. A letter belongs to the piece in which it begins."""
 
 from __future__ import annotations
 
-from __future__ import annotations
-
 import gc
 import json
 from binascii import a2b_base64, b2a_base64
+from typing import Any
 
 import eidolon
 
@@ -15,17 +14,14 @@ from .files import splits_character, file, file_of, letters
 from .limits import (
     DATA_BYTES_MAX,
     EDITORS_MAX,
+    NAME_MAX,
     PIECE_BYTES_MAX,
     PIECE_JSON_BYTES_MAX,
     PIECE_PLAIN_BYTES_MAX,
     UPLOAD_BYTES_MAX,
 )
 from .shown import bytes_of
-from .things import Refused
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
+from .things import Refused, followed
 
 
 def _number(value: Any, most: int) -> int:
@@ -35,19 +31,18 @@ def _number(value: Any, most: int) -> int:
 
 
 def _as_json(value: Any) -> Any:
-    """What is neither text nor bytes, if it fits into one piece."""
+    """What is neither text nor bytes."""
     try:
         text = json.dumps(value)
     except Exception:
         text = repr(value)
-    if len(text) > PIECE_BYTES_MAX:
-        raise Refused("That is too large to download.")
+    if len(text) > UPLOAD_BYTES_MAX:
+        raise Refused("Downloads are limited to 16 MB. Use `eidolon get` for larger objects.")
     return file(text)
 
 
-def read(value: Any, start: Any, most: Any) -> dict:
+def read(content: Any, start: Any, most: Any) -> dict:
     """The piece from `start` on, of at most so many bytes: {text|data, next, size}."""
-    content = file_of(value) or _as_json(value)
     size = len(content)
     start = _number(start, size)
     if not isinstance(most, int) or most < 1:
@@ -70,8 +65,8 @@ class Reading:
 
     def __init__(self, value: Any, rev: int) -> None:
         content = file_of(value)
-        self.content = content.copy() if content is value else content or value
-        self.rev, self.left = rev, len(content or ())
+        self.content = content.copy() if content is value else content or _as_json(value)
+        self.rev, self.left = rev, len(self.content)
 
     def read(self, start: Any, most: Any) -> dict:
         piece = read(self.content, start, most)
@@ -89,22 +84,28 @@ def edit(content: Any, at: Any, remove: Any, text: Any) -> None:
     content.replace(at, remove, text)
 
 
-class Editors:
-    """The last step that each editor in a browser took. One whose connection ended before the
-    answer came learns from it whether that step was taken."""
+class Editor:
+    """An editor in a browser. After a lost connection it learns here where renames have put its
+    text, and whether its last step was taken."""
 
-    def __init__(self) -> None:
-        self.steps: dict[str, int] = {}
+    def __init__(self, path: list, client: int) -> None:
+        self.path, self.step = path, 0
+        self.client = client  # the connection that located it last
 
-    def note(self, editor: Any, step: Any) -> None:
-        if isinstance(editor, str) and isinstance(step, int):
-            self.steps.pop(editor, None)
-            self.steps[editor] = step  # the one that was heard last is the last to be forgotten
-            while len(self.steps) > EDITORS_MAX:
-                del self.steps[next(iter(self.steps))]
 
-    def last(self, editor: Any) -> int:
-        return self.steps.get(editor, 0) if isinstance(editor, str) else 0
+class Editors(dict[str, Editor]):
+    def use(self, name: Any, client: int, path: list) -> Editor:
+        """Registers a new one at `path`. The least recently used one is forgotten."""
+        if not isinstance(name, str) or len(name) > NAME_MAX:
+            return Editor(path, client)
+        editor = self[name] = self.pop(name) if name in self else Editor(path, client)
+        if len(self) > EDITORS_MAX:
+            del self[next(iter(self))]
+        return editor
+
+    def follow(self, old: list, new: list) -> None:
+        for editor in self.values():
+            editor.path = followed(editor.path, old, new)
 
 
 def _megabytes(size: int) -> str:

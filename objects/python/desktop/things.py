@@ -1,18 +1,14 @@
-"""Finds things by their paths, and puts, moves and deletes them so that each step can be undone.
+"""Finds things by their paths, and puts, moves and deletes them so that each action can be undone.
 
 A path is a list of names from `root` on: entries of a Directory, attributes of an object, keys of a
 dict, places in a list."""
 
 from __future__ import annotations
 
-from __future__ import annotations
+from typing import Any
 
 from .files import file, held, is_same, state
-from .limits import DEPTH_MAX, NAME_MAX, UNDO_MAX
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
+from .limits import DEPTH_MAX, NAME_BYTES_MAX, NAME_MAX, UNDO_MAX
 
 GONE = object()  # stands for: nothing has that name
 
@@ -35,20 +31,42 @@ def check_name(name: Any) -> str:
     name = name.strip() if isinstance(name, str) else ""
     if not name or name in (".", ".."):
         raise Refused("Give it a name.")
-    if len(name) > NAME_MAX:
-        raise Refused("That name is too long: %d characters at most." % NAME_MAX)
+    if len(name) > NAME_MAX or len(name.encode()) > NAME_BYTES_MAX:
+        raise Refused(f"That name is too long: at most {NAME_MAX} characters, and {NAME_BYTES_MAX} "
+                      "bytes as UTF-8.")
     if "/" in name or "\n" in name or "\0" in name:
         raise Refused("A name cannot contain a slash or a newline.")
     return name
+
+
+def followed(path: list, old: list, new: list) -> list:
+    """Where `path` is after a move from `old` to `new`."""
+    return new + path[len(old):] if path[:len(old)] == old else path
+
+
+class Step:
+    """The value at `path` was `before`, and is in the state `after`. `origin`: it was moved from
+    that path."""
+
+    def __init__(self, path: list, before: Any, after: tuple, origin: list | None = None) -> None:
+        self.path, self.before, self.after, self.origin = path, before, after, origin
+
+
+class Action:
+    """The steps that one undo takes back: those of all requests of a page with the same `name`."""
+
+    def __init__(self, page: Any, name: Any, what: str) -> None:
+        self.page, self.name, self.what, self.count = page, name, what, 1
+        self.steps: list[Step] = []
 
 
 class Things:
     def __init__(self, root: Any, folder: Any) -> None:
         self.root, self.folder = root, folder
         self.servers: Any = None  # the desktop's served.Servers
-        # What undo puts back: (what, steps, (old path, new path) or None). A step is (folder, name,
-        # value before, state after).
-        self.undone: list[Any] = []
+        self.on_move: Any = None  # is called with the old path and the new one
+        self.actor: tuple = None, None  # the page of the current request, and its action's name
+        self.undone: list[Action] = []  # what can be undone, oldest first
         self.spare_layout: dict[str, Any] = {}  # while `root` is refused
 
     def refusal(self) -> str:
@@ -59,12 +77,12 @@ class Things:
             return str(error)
         return ""
 
-    def is_folder(self, value: Any) -> bool:
+    def is_directory(self, value: Any) -> bool:
         return isinstance(value, self.folder)
 
     def look(self, holder: Any, key: Any) -> Any:
         """What `holder` has by that name, or GONE. Runs what programs define, so it may raise."""
-        if self.is_folder(holder):
+        if self.is_directory(holder):
             return held(holder, key) if key in holder else GONE
         if isinstance(holder, dict):
             return holder.get(key, GONE)
@@ -87,11 +105,11 @@ class Things:
         if any(self.servers.find(self.find(path[:end])) for end in range(1, len(path))):
             raise Refused("That belongs to another process. Change it by calling a method.")
 
-    def find_folder(self, path: Any) -> Any:
-        folder = self.find(path)
-        if not self.is_folder(folder):
+    def find_directory(self, path: Any) -> Any:
+        found = self.find(path)
+        if not self.is_directory(found):
             raise Refused("That is not a folder.")
-        return folder
+        return found
 
     def items(self, folder: Any) -> Any:
         """What a folder has, in the order of the names."""
@@ -101,49 +119,99 @@ class Things:
                 yield name, value
 
     def store(self, holder: Any, key: Any, value: Any) -> None:
-        if type(value) is file and not self.is_folder(holder):
+        if type(value) is file and not self.is_directory(holder):
             value = value.value()  # only folders keep files
         try:
-            if self.is_folder(holder) or isinstance(holder, (dict, list)):
+            if self.is_directory(holder) or isinstance(holder, (dict, list)):
                 holder[key] = value
             else:
                 setattr(holder, key, value)
         except (AttributeError, TypeError) as error:
             raise Refused("That cannot be changed: %s." % error)
 
-    def change(self, what: str, steps: list, moved: Any = None) -> None:
-        """Carry out steps (folder, name, value or GONE), which one undo takes back together.
-        `moved`: the old path and the new one, where a thing only went elsewhere."""
-        for holder, name, _ in steps:
-            if holder is self.root and name[:1] == "/" and name not in holder.keys():
-                raise Refused("%s is a system folder, and cannot be moved or deleted." % name)
-        record = []
-        for holder, name, value in steps:
-            before = self.look(holder, name)
-            if value is GONE:
-                del holder[name]
-            else:
-                self.store(holder, name, value)
-            record.append((holder, name, before, state(self.look(holder, name))))
-        self.undone.append((what, record, moved))
-        del self.undone[:-UNDO_MAX]
+    def _at(self, path: list) -> Any:
+        try:
+            return self.find(path)
+        except Refused:
+            return GONE
 
-    def undo(self) -> tuple:
-        """Take the last step back; what it was, and `moved` of it."""
-        if not self.undone:
+    def _holder(self, path: list) -> Any:
+        """The directory in which the last name of `path` may be changed."""
+        holder, name = self.find_directory(path[:-1]), path[-1]
+        if holder is self.root and name[:1] == "/" and name not in holder.keys():
+            raise Refused("%s is a system folder, and cannot be moved or deleted." % name)
+        return holder
+
+    def _record(self, what: str, steps: list[Step]) -> None:
+        page, name = self.actor
+        known = [one for one in self.undone if name and (one.page, one.name) == self.actor]
+        action = known[0] if known else Action(page, name, what)
+        action.steps += steps
+        if known:
+            action.count += 1
+            action.what = f"{what.partition(' of ')[0]} of {action.count} items"
+        else:
+            self.undone = [*self.undone, action][-UNDO_MAX:]
+
+    def change(self, what: str, changes: list) -> None:
+        """Carry out changes (path, value or GONE) in directories, as part of the current action."""
+        steps: list[Step] = []
+        holders = [self._holder(path) for path, _ in changes]
+        try:
+            for holder, (path, value) in zip(holders, changes):
+                before = self.look(holder, path[-1])
+                if value is GONE:
+                    del holder[path[-1]]
+                else:
+                    self.store(holder, path[-1], value)
+                steps.append(Step(path, before, state(self.look(holder, path[-1]))))
+            for step in steps:  # the list grows by the contents of new directories
+                if self.is_directory(step.after[0]):
+                    steps += [Step(step.path + [name], GONE, state(value))
+                              for name, value in self.items(step.after[0])]
+        finally:
+            if steps:
+                self._record(what, steps)
+
+    def _check_unchanged(self, step: Step, paths: set) -> None:
+        """Refuse an undo that would destroy later work. `paths`: those of the action's steps."""
+        now = self._at(step.path)
+        if step.origin:
+            self._check_move(step.path, step.origin)
+            is_unchanged = now is step.after[0]
+        elif self.is_directory(now) and now is step.after[0]:
+            is_unchanged = all((*step.path, name) in paths for name in now.keys())
+        else:
+            is_unchanged = step.after[0] is GONE or is_same(state(now), step.after)
+        if not is_unchanged:
+            raise Refused("%s has changed since, and stays as it is." % step.path[-1])
+
+    def undo(self) -> str:
+        """Take back the page's action of the current name, or else its last one: all of it or
+        nothing. Returns what it was."""
+        page, name = self.actor
+        own = [one for one in self.undone if one.page == page and name in (None, one.name)]
+        if not own:
             raise Refused("There is nothing to undo.")
-        what, record, moved = self.undone[-1]
-        for holder, name, before, after in record:
-            if not is_same(state(self.look(holder, name)), after):
-                self.undone.pop()
-                raise Refused("%s has changed since, and stays as it is." % name)
-        self.undone.pop()
-        for holder, name, before, after in reversed(record):
-            if before is not GONE:
-                self.store(holder, name, before)
-            elif name in holder:
+        action = own[-1]
+        self.undone.remove(action)
+        paths = {tuple(step.path) for step in action.steps}
+        for step in action.steps:
+            self._check_unchanged(step, paths)
+        for step in reversed(action.steps):
+            holder, name = self._at(step.path[:-1]), step.path[-1]
+            if step.origin:
+                self._move(step.path, step.origin)
+            elif step.before is GONE:
                 del holder[name]
-        return what, moved
+            elif step.after[0] is not GONE:
+                self.store(holder, name, step.before)
+            else:  # the only copy returns even if its name is taken or its directory is gone
+                holder = holder if self.is_directory(holder) else self.root
+                free = self.free_name(holder, name)
+                self.store(holder, free, step.before)
+                action.what += f", as {free}" if free != name else ""
+        return action.what
 
     def free_name(self, folder: Any, name: str) -> str:
         """`name`, or `name 2` and so on if that is taken: before its ending, if it has one."""
@@ -154,27 +222,47 @@ class Things:
         while free in folder:
             number += 1
             free = "%s %d%s%s" % (stem, number, dot, ending)
+            while len(free.encode()) > NAME_BYTES_MAX:
+                free = free[1:]
         return free
 
-    def move(self, path: list, into: Any, name: Any) -> str:
-        """Also renames. A folder never goes into itself."""
-        name, source, target = check_name(name), self.find_folder(path[:-1]), self.find_folder(into)
-        value = self.find(path)
-        if source is target and name == path[-1]:
-            return name
-        if name in target:
-            raise Refused("%s already exists." % name)
-        if self.is_folder(value) and into[: len(path)] == path:
+    def _check_move(self, old: list, new: list) -> None:
+        self.find(old)
+        self._holder(old)
+        if new[-1] in self.find_directory(new[:-1]):
+            raise Refused("%s already exists." % new[-1])
+        if new[:len(old)] == old:
             raise Refused("A folder cannot be moved into itself.")
-        steps = [(source, path[-1], GONE), (target, name, value)]
-        what = "renaming" if source is target else "move"
-        self.change("%s of %s" % (what, path[-1]), steps, (path, into + [name]))
+
+    def _move(self, old: list, new: list) -> None:
+        source, target, value = self.find(old[:-1]), self.find(new[:-1]), self.find(old)
+        del source[old[-1]]
+        try:
+            self.store(target, new[-1], value)
+        except BaseException:
+            self.store(source, old[-1], value)
+            raise
+        for step in (step for action in self.undone for step in action.steps):
+            step.path = followed(step.path[:-1], old, new) + step.path[-1:]
+            if step.origin:
+                step.origin = followed(step.origin[:-1], old, new) + step.origin[-1:]
+        self.on_move(old, new)
+
+    def move(self, path: list, into: list, name: Any) -> str:
+        """Also renames."""
+        name = check_name(name)
+        new = into + [name]
+        if new != path:
+            self._check_move(path, new)
+            self._move(path, new)
+            what = "renaming" if into == path[:-1] else "move"
+            self._record(f"{what} of {path[-1]}", [Step(new, GONE, state(self.find(new)), path)])
         return name
 
-    def copy(self, path: list, into: Any) -> str:
-        value, target = self.find(path), self.find_folder(into)
+    def copy(self, path: list, into: list) -> str:
+        value, target = self.find(path), self.find_directory(into)
         name = self.free_name(target, check_name(str(path[-1])))
-        self.change("copying of %s" % path[-1], [(target, name, self.copy_of(value, DEPTH_MAX))])
+        self.change("copying of %s" % path[-1], [(into + [name], self.copy_of(value, DEPTH_MAX))])
         return name
 
     def copy_of(self, value: Any, depth: int) -> Any:
@@ -182,7 +270,7 @@ class Things:
         copy of a thread or a socket means nothing."""
         if depth == 0:
             raise Refused("That is too deep to be copied.")
-        if self.is_folder(value):
+        if self.is_directory(value):
             made = self.folder()
             for name, thing in self.items(value):
                 made[name] = self.copy_of(thing, depth - 1)
@@ -196,12 +284,10 @@ class Things:
         return value
 
     def delete(self, paths: Any) -> None:
-        """Several at once, as one step."""
+        """Several at once, as one action."""
         if not isinstance(paths, list) or not paths:
             raise Refused("Nothing is selected.")
-        steps = []
         for path in paths:
             self.find(path)
-            steps.append((self.find_folder(path[:-1]), path[-1], GONE))
         first = paths[0][-1] if len(paths) == 1 else "%d items" % len(paths)
-        self.change("deletion of %s" % first, steps)
+        self.change("deletion of %s" % first, [(path, GONE) for path in paths])

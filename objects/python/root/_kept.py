@@ -15,6 +15,7 @@ import _weakref
 import codecs
 import os
 import stat
+import struct
 
 import _world
 
@@ -29,6 +30,7 @@ PIECE_BYTES = 1 << 16
 VERDICTS_MAX = 4096  # more than a window shows
 LISTINGS_MAX = 32  # one for each window
 APPENDED_BYTES = 1 << 20  # of a longer text that has grown only what is new is judged
+AT_FDCWD, STATX_BTIME, STATX_BYTES = -100, 0x800, 256
 
 verdicts: dict[int, tuple[tuple[int, int], bool]] = {}  # of nodes: their changes, and is it a text?
 listings: dict[int, tuple[object, list[str], int]] = {}  # by inode: a version, names, their count
@@ -141,6 +143,15 @@ class file(tree.Kept):
         """Its path and inode, if it is a socket."""
         place = self._place()
         return (place, self._number) if nodes.is_socket(place) else None
+
+    def created(self) -> float | None:
+        """Its birth time, which only statx reports; None if that is unknown."""
+        import ctypes
+
+        path, facts = os.fsencode(self._place()), ctypes.create_string_buffer(STATX_BYTES)
+        failed = ctypes.CDLL(None).statx(AT_FDCWD, path, 0, STATX_BTIME, facts)
+        mask, seconds, nanoseconds = struct.unpack_from("<I76xqI", facts)
+        return seconds + nanoseconds / 1e9 if not failed and mask & STATX_BTIME else None
 
     # --- Content
 

@@ -7,10 +7,10 @@ from urllib.parse import urlsplit
 
 import browser_clients
 from chromium import Browser, Page, find_browser, wait
+from editing import TEXT, paste, put_cursor
 from scenario import Scenario
 from sets import release
 
-TEXT = "document.querySelector('.CodeMirror')?.CodeMirror.getValue()"
 SAYS = """[...document.querySelectorAll('.xterm-rows')]
     .some((rows) => rows.textContent.includes(arguments[0]))"""
 # How many messages the page sent, and how many of its WebSockets ended.
@@ -130,7 +130,7 @@ class DesktopKills(Scenario):
         page.wait(TEXT + " === ''")
         words = ""
         for death in range(2):
-            page.js("document.querySelector('.CodeMirror').CodeMirror.focus()")
+            put_cursor(page)
             host = self.kill_host()
             for number in range(10):
                 page.type(f"{death}{number} ")
@@ -172,8 +172,7 @@ class DesktopKills(Scenario):
         page = self.page()
         page.double_click(".thing", "note")
         page.wait(TEXT + " === ''")
-        paste = "document.querySelector('.CodeMirror').CodeMirror.replaceSelection(arguments[0])"
-        host = self.kill_amid(page, lambda: page.js(paste, LONG_TEXT), PIECES)
+        host = self.kill_amid(page, lambda: paste(page, LONG_TEXT), PIECES)
         self.assertNotEqual(page.js("return document.querySelector('.state').textContent"), "Saved")
         kept = "document.querySelector('.state').textContent === 'Saved'"
         for sent in range(MESSAGES_MAX):  # the deadline is for each piece, not for their sum

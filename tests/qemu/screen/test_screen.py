@@ -15,6 +15,7 @@ from screens import PROGRAM_S, Desktop, Screen
 from transfers import counters
 
 from chromium import Browser, find_browser  # screens has put it on the path
+import firefox
 from sets import release
 
 KILLS = int(os.environ.get("EIDOLON_FAULTS", "2"))
@@ -86,6 +87,23 @@ class Session(Scenario, TestCase):
         self.assertIn("galculator", self.cluster.sh("cat ~user/.cache/menus/*"))
         self.assertEqual(self.cluster.sh("find ~user -path '*/fontconfig/*'"), "",
                          "the system's font caches are valid")
+        self.assertEqual(page.errors(), [])
+
+    @unittest.skipUnless(firefox.PROGRAM, "no Firefox here")
+    def test_typing_in_firefox_survives_a_failover(self):
+        browser = firefox.Browser()
+        self.addCleanup(browser.stop)
+        page = firefox.Page(browser, self.cluster.command("screen").strip())
+        page.find(".vnc[data-state=open]")
+        self.addCleanup(self.cluster.sh, "pkill -x mousepad || :")
+        self.cluster.launch("mousepad firefox.txt", "firefox.txt")
+        page.type("Before, ")
+        self.cluster.kill(self.cluster.wait_host())
+        page.type("after: äß€")
+        page.type("Control+s")
+        self.assert_file("firefox.txt", "Before, after: äß€")
+        os.makedirs(RESULTS, exist_ok=True)
+        page.picture(os.path.join(RESULTS, self.id() + ".png"))
         self.assertEqual(page.errors(), [])
 
     def test_typing_survives_every_fault_and_a_rewind_reopens_the_window(self):

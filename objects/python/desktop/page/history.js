@@ -25,10 +25,11 @@ function freeName(path, number, top) {
   return path.replace(/(?<=[^/])(\.[^./]+)?$/, `-${number}$1`);
 }
 
-function row(moment, isChosen, choose) {
+function row(moment, isChosen, isEarly, choose) {
   return h('button.moment', { type: 'button', ariaPressed: String(isChosen), onclick: choose },
     h('small', {}, String(moment.number)), h('time', {}, dayText(moment.time * 1000)),
-    h(moment.name ? 'span.named' : 'span', {}, moment.name ?? LABELS[moment.kind] ?? ''));
+    h(moment.name && !isEarly ? 'span.named' : 'span', {},
+      [moment.name ?? LABELS[moment.kind], isEarly && 'before it was created'].filter(Boolean).join(', ')));
 }
 
 function nothing(moments) {
@@ -42,14 +43,16 @@ export const past = {
   icon: 'history',
   title: (value) => (value.path ? `History of ${value.path.at(-1)}` : 'History'),
   open(window, body) {
-    let moments = [], chosen = null, top = new Map();
+    const { path: wanted } = window.value;
+    let moments = [], chosen = null, top = new Map(), created = null;
     const list = h('div.moments'), all = h('div'), one = h('div');
-    const thing = h('input', { value: window.value.path?.join('/') ?? '', placeholder: 'a name, such as notes.txt or site/index.html',
+    const thing = h('input', { value: wanted?.join('/') ?? '', placeholder: 'a name, such as notes.txt or site/index.html',
       ariaLabel: 'The file or object to restore', spellcheck: 'false', oninput: () => showCommands() });
     const back = h('div', { hidden: true },
       h('h3', {}, 'Restore one file or object'), thing, one,
       h('h3', {}, 'Rewind the whole world (can be undone)'), all);
-    body.append(list, h('div.ways', {}, back, h('h3', {}, 'Create a restore point'), commandLine(command('history keep', 'NAME')),
+    const hint = h('p', { hidden: true }, 'Choose a restore point at which it existed under this name.');
+    body.append(list, h('div.ways', {}, hint, back, h('h3', {}, 'Create a restore point'), commandLine(command('history keep', 'NAME')),
       h('p', {}, 'Run these in your terminal. Only the owner of the cluster can; programs in the world cannot.')));
 
     function showCommands() {
@@ -65,14 +68,18 @@ export const past = {
         showList();
         list.querySelector('[aria-pressed="true"]').focus();
       };
-      if (!moments?.some((moment) => moment.number === chosen)) chosen = moments?.at(-1)?.number ?? null;
-      list.replaceChildren(...(chosen === null ? [nothing(moments)]
-        : [...moments].reverse().map((moment) => row(moment, moment.number === chosen, choose(moment)))));
+      const isEarly = (moment) => created !== null && moment.time < created, last = moments?.at(-1);
+      const fits = last && (!wanted || (created !== null && !isEarly(last)));
+      if (!moments?.some((moment) => moment.number === chosen)) chosen = fits ? last.number : null;
+      list.replaceChildren(...(!last ? [nothing(moments)] : [...moments].reverse().map(
+        (moment) => row(moment, moment.number === chosen, isEarly(moment), choose(moment)))));
+      hint.hidden = !last || chosen !== null;
       showCommands();
     }
 
     /* Nothing polls: who has kept one in a terminal comes back to this page. */
-    const look = () => ask('moments').then((told) => {
+    const known = wanted && ask('created', { path: wanted }).then((time) => { created = time; }, () => {});
+    const look = () => Promise.all([ask('moments'), known]).then(([told]) => {
       if (list.firstChild && JSON.stringify(told) === JSON.stringify(moments)) return;
       moments = told;
       showList();

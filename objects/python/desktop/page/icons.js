@@ -319,7 +319,8 @@ export class Icons {
     event.stopPropagation();
     this.element.classList.remove('takes');
     const thing = event.target.closest('.thing');
-    actions.bring([...event.dataTransfer.files], thing?.item[0] === 'folder' ? [...this.path, thing.name] : this.path);
+    const files = [...event.dataTransfer.items].filter((item) => item.kind === 'file');
+    actions.bring(files.map((item) => item.webkitGetAsEntry() ?? item.getAsFile()), thing?.item[0] === 'folder' ? [...this.path, thing.name] : this.path);
   }
 
   // --- By name, menu and keys

@@ -1,143 +1,147 @@
-/* One text that several change at once. A change is {at, remove, text}: `text` in place of `remove`
- * letters from `at` on. No input and no output here. */
-
-const isTail = (text, at) => (text.charCodeAt(at) & 0xfc00) === 0xdc00; // of a letter of two units
-
-/* What makes `to` of `from`; null: nothing. */
-export function difference(from, to) {
-  if (from === to) return null;
-  const most = Math.min(from.length, to.length);
-  let start = 0, end = 0;
-  // Long equal parts are skipped in strides.
-  for (let stride = 1 << 16; stride; stride >>= 4)
-    while (start + stride <= most && from.slice(start, start + stride) === to.slice(start, start + stride))
-      start += stride;
-  if (isTail(from, start) || isTail(to, start)) start--;
-  for (let stride = 1 << 16; stride; stride >>= 4)
-    while (end + stride <= most - start && from.slice(from.length - end - stride, from.length - end)
-      === to.slice(to.length - end - stride, to.length - end)) end += stride;
-  if (end && isTail(from, from.length - end)) end--;
-  return { at: start, remove: from.length - end - start, text: to.slice(start, to.length - end) };
-}
-
-export function apply(text, change) {
-  return text.slice(0, change.at) + change.text + text.slice(change.at + change.remove);
-}
-
-/* `change` was made to the same text as `first`, which is applied already: what is to be done now.
- * What either typed stays. */
-export function after(change, first) {
-  const end = change.at + change.remove, firstEnd = first.at + first.remove;
-  const bothInsert = change.at === first.at && !change.remove;
-  if (end <= first.at && !bothInsert) return change;
-  if (change.at >= firstEnd) return { ...change, at: change.at + first.text.length - first.remove };
-  const behind = Math.max(0, end - firstEnd);
-  if (change.at < first.at)
-    return { at: change.at, remove: first.at - change.at + first.text.length + behind, text: change.text + first.text };
-  return { at: first.at + first.text.length, remove: behind, text: change.text };
-}
-
-const NEAR = 1000; // letters between two changes that become one: many of them stay few
-
-/* What an editor's text has that the world's text, `base`, does not have yet.
+/* Converts between the world's texts and CodeMirror's `Text` and `ChangeSet`. No input or output.
  *
- * It is kept as parts {at, remove, size}, in order and apart from each other: in the editor `size`
- * letters stand in place of `remove` letters of the base from `at` on. Everywhere else both are equal,
- * so nobody has to compare long texts. */
-export class Unsent {
-  parts = [];
+ * The world counts bytes of UTF-8. CodeMirror counts units of UTF-16, and one for a line break,
+ * which in the world is `separator`. */
 
-  /* The parts that touch [from, to], a stretch of the editor (`own`) or of the base, and the stretch
-   * itself: where all of it begins and ends in both texts. */
-  find(from, to, own) {
-    const near = own ? NEAR : 0;
-    let first = 0, count = 0, before = 0, ahead = 0; // by so much is the editor ahead of the base
-    for (const part of this.parts) {
-      const start = part.at + (own ? ahead : 0), end = start + (own ? part.size : part.remove);
-      if (start > to + near) break;
-      ahead += part.size - part.remove;
-      if (end < from - near) {
-        before = ahead;
-        first++;
-      } else {
-        from = Math.min(from, start);
-        to = Math.max(to, end);
-        count++;
-      }
+const STEP_BYTES = 20000; // of text as JSON: fits into a frame, also on its way to others
+const TOKENS = [/[^\n]*\n|[^\n]+/g, /[\p{L}\p{N}]+|[^]/gu, /[^]/gu]; // lines, words, characters
+const WORDS_LENGTH_MAX = 1000000; // a longer difference is not refined below lines
+const BARE_LINE_FEED = /(?<!\r)\n/;
+
+const isLowSurrogate = (text, at) => (text.charCodeAt(at) & 0xfc00) === 0xdc00;
+
+/* CR LF only if all lines end so. Otherwise a CR is an ordinary character. */
+export const separatorOf = (text) => (
+  text.includes('\n') && !BARE_LINE_FEED.test(text) ? '\r\n' : '\n');
+
+export const parse = (text, separator) => CodeMirror.Text.of(text.split(separator));
+
+// --- Differences
+
+/* Pairs of indexes of equal tokens, ascending in both lists, as in a patience diff. A token counts
+ * only if it is not blank, and both lists have it equally often. */
+function anchors(before, after) {
+  const places = new Map();
+  [before, after].forEach((tokens, side) => tokens.forEach((token, index) => {
+    if (!places.has(token)) places.set(token, [[], []]);
+    places.get(token)[side].push(index);
+  }));
+  const partners = [];
+  for (const [token, [left, right]] of places)
+    if (left.length === right.length && token.trim()) left.forEach((i, n) => (partners[i] = right[n]));
+  const chains = []; // for each length, the ascending chain that ends lowest
+  partners.forEach((j, i) => {
+    let low = 0;
+    for (let high = chains.length; low < high;) {
+      const middle = (low + high) >> 1;
+      if (chains[middle].j < j) low = middle + 1;
+      else high = middle;
     }
-    const start = own ? from - before : from, end = own ? to - ahead : to;
-    return { first, count, before, start, end, ownStart: start + before, ownEnd: end + ahead };
-  }
+    chains[low] = { i, j, previous: chains[low - 1] };
+  });
+  const pairs = [];
+  for (let link = chains.at(-1); link; link = link.previous) pairs.push([link.i, link.j]);
+  return pairs.reverse();
+}
 
-  /* Put `parts` in place of those that were found; the base behind them moved by `shift`. */
-  put({ first, count }, parts, shift = 0) {
-    const behind = this.parts.slice(first + count);
-    if (shift) for (const part of behind) part.at += shift;
-    this.parts.splice(first, Infinity, ...parts, ...behind);
-  }
+/* How many items of two lists are equal at the start, and then at the end. */
+function equalEnds(a, b) {
+  const most = Math.min(a.length, b.length);
+  let start = 0, end = 0;
+  while (start < most && a[start] === b[start]) start++;
+  while (end < most - start && a[a.length - 1 - end] === b[b.length - 1 - end]) end++;
+  return [start, end];
+}
 
-  /* The editor was changed. */
-  add({ at, remove, text }) {
-    const found = this.find(at, at + remove, true);
-    const size = found.ownEnd - found.ownStart - remove + text.length;
-    this.put(found, [{ at: found.start, remove: found.end - found.start, size }]);
+/* Yields the ranges [from, to, fromB, toB] in which the strings differ, for strings that begin at
+ * `at` and `atB`. It recurses once for each kind of token. */
+function* differences(before, after, at = 0, atB = 0, level = 0) {
+  if (before === after) return;
+  const isLong = level > 0 && before.length + after.length > WORDS_LENGTH_MAX;
+  if (!before || !after || isLong || level === TOKENS.length) {
+    let [start, end] = equalEnds(before, after);
+    if (isLowSurrogate(before, start)) start--;
+    if (isLowSurrogate(before, before.length - end)) end--;
+    yield [at + start, at + before.length - end, atB + start, atB + after.length - end];
+    return;
   }
-
-  /* Others changed the base. Returns what that is in the editor, whose letters `read(from, to)` gives. */
-  merge(change, read) {
-    const found = this.find(change.at, change.at + change.remove, false), shift = change.text.length - change.remove;
-    if (!found.count) {
-      this.put(found, [], shift);
-      return { ...change, at: change.at + found.before };
-    }
-    const own = this.parts.slice(found.first, found.first + found.count), last = own.at(-1);
-    const at = own[0].at, end = last.at + last.remove;
-    const text = read(found.ownStart + at - found.start, found.ownEnd - (found.end - end));
-    const same = after(change, { at, remove: end - at, text });
-    const size = found.ownEnd - found.ownStart + same.text.length - same.remove;
-    this.put(found, [{ at: found.start, remove: found.end - found.start + shift, size }], shift);
-    return { ...same, at: same.at + found.before };
-  }
-
-  /* The base has now a change that the editor had before. */
-  taken({ at, remove, text }) {
-    const found = this.find(at, at + remove, false), shift = text.length - remove;
-    this.put(found, [{ at: found.start, remove: found.end - found.start + shift, size: found.ownEnd - found.ownStart }], shift);
-  }
-
-  /* The first change that the base lacks; null: it has all. */
-  next(base, read) {
-    for (; this.parts.length; this.parts.shift()) {
-      const { at, remove, size } = this.parts[0];
-      const change = difference(base.slice(at, at + remove), read(at, at + size));
-      if (change) return { ...change, at: at + change.at };
-    }
-    return null;
+  let a = before.match(TOKENS[level]), b = after.match(TOKENS[level]);
+  const [start, end] = equalEnds(a, b);
+  let skipped = a.slice(0, start).join('').length, i = 0, j = 0;
+  [a, b] = [a, b].map((tokens) => tokens.slice(start, tokens.length - end));
+  for (const [nextI, nextJ] of [...anchors(a, b), [a.length, b.length]]) {
+    const gap = a.slice(i, nextI).join(''), gapB = b.slice(j, nextJ).join('');
+    yield* differences(gap, gapB, at + skipped, atB + skipped, level + 1);
+    [at, atB, i, j] = [at + gap.length, atB + gapB.length, nextI + 1, nextJ + 1];
+    skipped += a[nextI]?.length;
   }
 }
 
-/* The world counts bytes of UTF-8. Counting takes a tenth of the time that encoding a long text does.
- * Each half of a letter of two units counts as two bytes. */
+/* The ChangeSet that turns the Text `before` into `after`. */
+export function difference(before, after) {
+  const changes = Array.from(differences(before.toString(), after.toString()),
+    ([from, to, fromB, toB]) => ({ from, to, insert: after.slice(fromB, toB) }));
+  return CodeMirror.ChangeSet.of(changes, before.length);
+}
+
+// --- The world's edits
+
+/* Each half of a surrogate pair counts as two. Counting is much faster than encoding. */
 const unitBytes = (unit) => (unit < 0x80 ? 1 : unit < 0x800 || (unit & 0xf800) === 0xd800 ? 2 : 3);
 
-function bytesBetween(text, from, to) {
+function byteLength(text) {
   let bytes = 0;
-  for (let at = from; at < to; at++) bytes += unitBytes(text.charCodeAt(at));
+  for (let at = 0; at < text.length; at++) bytes += unitBytes(text.charCodeAt(at));
   return bytes;
 }
 
-/* The place that is `bytes` behind `from`. */
-function placeBehind(text, from, bytes) {
+function indexAfter(text, from, bytes) {
   let at = from;
   for (let left = bytes; left > 0; at++) left -= unitBytes(text.charCodeAt(at));
   return at;
 }
 
-export function toBytes(base, { at, remove, text }) {
-  return { at: bytesBetween(base, 0, at), remove: bytesBetween(base, at, at + remove), text };
+/* The ChangeSet of a pushed edit; null if it leaves line ends of two kinds. */
+export function fromEdit(base, separator, [at, remove, inserted]) {
+  const text = base.sliceString(0, base.length, separator), start = indexAfter(text, 0, at);
+  let ends = [start, indexAfter(text, start, remove)];
+  if (separator !== '\n') {
+    if (BARE_LINE_FEED.test(inserted) || ends.some((end) => text[end] === '\n')) return null;
+    ends = ends.map((end) => text.slice(0, end).replaceAll(separator, '\n').length);
+  }
+  const change = { from: ends[0], to: ends[1], insert: parse(inserted, separator) };
+  return CodeMirror.ChangeSet.of(change, base.length);
 }
 
-export function fromBytes(base, [at, remove, text]) {
-  const start = placeBehind(base, 0, at);
-  return { at: start, remove: placeBehind(base, start, remove) - start, text };
+/* As much of the beginning of a Text as fits into a step. */
+function beginning(text, separator) {
+  let most = Math.min(text.length, STEP_BYTES);
+  const asJson = () => JSON.stringify(text.sliceString(0, most, separator))
+    .replace(/[^\x20-\x7e]/g, '\\u0000');
+  while (asJson().length > STEP_BYTES) most = Math.floor(most / 2);
+  return text.slice(0, isLowSurrogate(text.sliceString(most, most + 1), 0) ? most - 1 : most);
+}
+
+/* Splits a ChangeSet into the `first` step, which for the world is `edit`, and the `rest`. A long
+ * replacement removes old text only as new text arrives. */
+export function firstStep(base, separator, changes) {
+  const { ChangeSet } = CodeMirror, ranges = [];
+  changes.iterChanges((from, to, fromB, toB, insert) => ranges.push({ from, to, insert }));
+  const { from, to, insert } = ranges[0], head = beginning(insert, separator);
+  const splits = (at) => Number(isLowSurrogate(base.sliceString(at, at + 1), 0));
+  let end = head.length < insert.length ? Math.min(to, from + head.length) : to;
+  if (end < to) end += splits(end);
+  const first = ChangeSet.of({ from, to: end, insert: head }, base.length);
+  const shift = first.newLength - base.length;
+  ranges[0] = { from: end, to, insert: insert.slice(head.length) };
+  const rest = ChangeSet.of(ranges.map((range) => (
+    { ...range, from: range.from + shift, to: range.to + shift })), first.newLength);
+  // An input method may replace half of a surrogate pair; the world takes whole characters.
+  const left = from - splits(from), right = end + splits(end);
+  const edit = {
+    at: byteLength(base.sliceString(0, left, separator)),
+    remove: byteLength(base.sliceString(left, right, separator)),
+    text: first.apply(base).sliceString(left, right + shift, separator),
+  };
+  return { first, rest, edit };
 }

@@ -1,220 +1,191 @@
-/* A text of the world in an editor: read in pieces, kept as it is typed, merged with what others type.
+/* A text of the world in an editor. It is saved as it is typed, and merged with what others type.
  *
- * `base` is the text that the world has at `rev`; `unsent` is what the editor has besides. It leaves in
- * steps, of which one is on its way at a time. However long the text is, a step costs what was typed. */
+ * 1. The editor shows `base`, the world's text at `rev`, changed by `sent` and then by `unsent`.
+ * 2. `sent` is the one step whose outcome is unknown. The world takes it only at `rev`, and
+ *    remembers its number in case the answer is lost.
+ * 3. Only `sync` changes `base`, and it runs once at a time. Pushes wait for it in `heard`.
+ * 4. If `rev` is STALE, the text is read again, and its difference to `base` is the others' change. */
 
 import { ask, on } from './link.js';
-import { apply, difference, fromBytes, toBytes, Unsent } from './merge.js';
+import { difference, firstStep, fromEdit, parse, separatorOf } from './merge.js';
 import { watch } from './store.js';
+import { download, randomName } from './transfer.js';
 
 const REST_MS = 150; // what is typed meanwhile leaves together
-const AGAIN_MS = 5000; // until a step that the world refused is tried anew
-const STEP_BYTES = 20000; // of letters as JSON: fits into a frame, also on its way to others
-const PIECE_BYTES = 18000;
-const READS = 4; // pieces that are asked for at once
+const AGAIN_MS = 5000; // until a step that the world refused is tried again
+const STALE = -1;
 
-const letters = (bytes) => {
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 4096)
-    text += String.fromCharCode(...bytes.subarray(at, at + 4096));
-  return btoa(text);
-};
-
-/* Send bytes in pieces; `fields` go with each of them. */
-export async function upload(bytes, fields, progress = () => {}) {
-  const number = Math.floor(Math.random() * 2 ** 30);
-  let at = 0, answer;
-  do {
-    const piece = bytes.subarray(at, at + PIECE_BYTES), size = at ? {} : { size: bytes.length };
-    at += PIECE_BYTES;
-    answer = await ask('upload', { ...fields, ...size, upload: number, data: letters(piece), last: at >= bytes.length });
-    progress(Math.min(1, at / bytes.length));
-  } while (at < bytes.length);
-  return answer;
-}
-
-/* All of a thing as text or bytes; `piece` sees each answer and may stop by returning false. Several
- * stretches are on their way at once. */
-export async function download(path, piece = () => {}, fields = {}) {
-  const stretches = [];
-  let next = 0, size = 1, binary = false, stopped = false;
-  const take = async () => {
-    const parts = [], end = next + PIECE_BYTES;
-    let from = next;
-    next = end;
-    stretches.push(parts);
-    // What is longer as JSON comes in several answers.
-    while (from < Math.min(end, size) && !stopped) {
-      const answer = await ask('read', { path, from, most: end - from, ...fields });
-      stopped ||= piece(answer) === false;
-      binary = 'data' in answer;
-      parts.push(binary ? Uint8Array.from(atob(answer.data), (c) => c.charCodeAt(0)) : answer.text);
-      from = answer.next;
-      size = answer.size;
-    }
-  };
-  const takeAll = async () => { while (next < size && !stopped) await take(); };
-  await take();
-  await Promise.all(Array.from({ length: READS }, takeAll));
-  const parts = stretches.flat();
-  return stopped ? null : binary ? new Blob(parts) : parts.join('');
-}
-
-/* As much of the beginning as fits into a step. */
-function beginning(text) {
-  let most = Math.min(text.length, STEP_BYTES);
-  const asJson = () => JSON.stringify(text.slice(0, most)).replace(/[^\x20-\x7e]/g, '\\u0000');
-  while (most > 2 && asJson().length > STEP_BYTES) most = Math.floor(most / 2);
-  return text.slice(0, (text.charCodeAt(most - 1) & 0xfc00) === 0xd800 ? most - 1 : most);
-}
+export const isSamePath = (one, other) => JSON.stringify(one) === JSON.stringify(other);
 
 export class SharedText {
-  /* `editor`: {read(from, to), size(), write(text), change({at, remove, text})}. `onState(state, part)`:
-   * 'loading', 'kept', 'typing', 'waiting', 'refused', 'gone'. */
-  constructor(path, editor, onState) {
-    Object.assign(this, { path, editor, onState, base: null, rev: -1, unsent: new Unsent(), sending: null, step: 0, reading: false, heard: [], timer: 0 });
-    this.name = Math.random().toString(36).slice(2);
-    this.unwatch = watch(path, (thing, message) => this.pushed(thing, message));
-    this.unlisten = on('open', () => { this.rev = -1; });
+  /* `editor` is empty at first, and has:
+   *   receive(changes)     applies a ChangeSet of others
+   *   show(state, detail)  'loading', 'kept', 'typing', 'waiting', 'refused' or 'gone'
+   *   located(path)        hears where renames have put the text
+   *   create(text, fields) uploads it as a new file, with these fields of the request */
+  constructor(path, editor) {
+    Object.assign(this, {
+      editor, name: randomName(), base: CodeMirror.Text.empty, separator: '\n', rev: STALE,
+      sent: null, step: 0, unsent: CodeMirror.ChangeSet.empty(0), state: 'loading',
+    });
+    this.unlisten = on('open', () => { this.rev = STALE; });
+    this.watch(path);
   }
 
-  async pushed({ head, rev }, { edit, was }) {
-    if (head[0] !== 'text' && head[0] !== 'program') this.onState('gone');
-    else if (this.reading) this.heard.push({ rev, edit, was });
-    else if (!this.follow({ rev, edit, was })) await this.reload();
+  watch(path) {
+    this.unwatch?.();
+    Object.assign(this, { path, heard: [] });
+    this.unwatch = watch(path, ({ head, rev }, { edit, was }) => {
+      this.isText = head[0] === 'text' || head[0] === 'program';
+      this.hear({ rev, edit, was });
+    });
   }
 
-  /* The world's text became another one. False: we were not told how. */
-  follow({ rev, edit, was }) {
-    if (this.rev >= 0 && rev <= this.rev) return true;
-    if (!edit || was !== this.rev) return false;
-    this.merge(fromBytes(this.base, edit), rev);
-    return true;
+  /* Without a push, the text is located and read again. */
+  hear(push = { rev: Infinity }) {
+    this.heard.push(push);
+    this.keep();
   }
 
-  /* Read the text anew, as it is now; what others type meanwhile is heard and comes after it. */
-  async reload() {
-    if (this.reading) return;
-    this.reading = true;
-    this.heard = [];
-    let followed = true;
-    try {
-      let first;
-      const text = await download(this.path, (piece) => {
-        this.onState('loading', piece.next / (piece.size || 1));
-        first ??= piece;
-      }, { editor: this.name });
-      if (this.base === null) this.begin(text, first.rev);
-      else {
-        // The connection ended before the answer came: was that step taken?
-        if (this.sending?.step === first.step) this.taken(this.sending.change);
-        this.merge(difference(this.base, text), first.rev);
-      }
-      this.sending = null;
-      followed = this.heard.every((change) => this.follow(change));
-      this.onState(this.unsent.parts.length ? 'typing' : 'kept');
-    } catch (refusal) {
-      if (!refusal.lost) this.onState('gone');
-    } finally {
-      this.reading = false;
-    }
-    if (followed) this.keep();
-    else await this.reload();
+  /* The user has made these changes. */
+  typed(changes) {
+    this.unsent = this.unsent.compose(changes);
+    this.show(this.state === 'kept' ? 'typing' : this.state, this.detail);
+    if (this.state !== 'gone') this.plan(REST_MS);
   }
 
-  /* Who types quickly has begun before the text was there. */
-  begin(text, rev) {
-    const early = this.editor.read(0, this.editor.size());
-    this.editor.write(text);
-    this.base = text;
-    this.rev = rev;
-    if (!early) return;
-    this.editor.change({ at: 0, remove: 0, text: early });
-    this.unsent.add({ at: 0, remove: 0, text: early });
+  /* Stores a deleted text again. */
+  restore() {
+    this.restores = true;
+    return this.keep();
   }
 
-  merge(change, rev) {
-    this.rev = rev;
-    if (!change) return;
-    const same = this.unsent.merge(change, (from, to) => this.editor.read(from, to));
-    this.base = apply(this.base, change);
-    this.editor.change(same);
+  /* Does the editor have something that the world may lack? */
+  differs() {
+    return this.sent !== null || !this.unsent.empty;
   }
 
-  taken(change) {
-    this.unsent.taken(change);
-    this.base = apply(this.base, change);
-  }
-
-  /* This change is made in the editor by who types there. */
-  typed(change) {
-    if (this.base === null) return;
-    this.unsent.add(change);
-    this.plan(REST_MS);
+  show(state, detail) {
+    Object.assign(this, { state, detail });
+    this.editor.show(state, detail);
   }
 
   plan(ms) {
     this.timer ||= setTimeout(() => this.keep(), ms);
   }
 
-  /* Returns when the world has all that is in the editor, or cannot take it now. */
-  async keep() {
+  /* Resolves when the world has all that is in the editor, or cannot take it now. */
+  keep() {
     clearTimeout(this.timer);
     this.timer = 0;
-    if (this.keeping) {
-      await this.keeping;
-      return this.keep();
+    this.syncing ??= Promise.resolve().then(() => this.sync());
+    return this.syncing;
+  }
+
+  async sync() {
+    let refusal = null;
+    while (!this.closed && (!refusal || (this.heard.length && !refusal.lost))) {
+      refusal = null;
+      try {
+        if (this.restores) await this.create();
+        else if (this.rev === STALE) await this.reload();
+        else if (this.heard.length) this.follow(this.heard.shift());
+        else if (!this.unsent.empty) await this.send();
+        else break;
+      } catch (error) {
+        refusal = error;
+      }
     }
-    if (this.base === null || this.reading || this.rev < 0 || !this.unsent.parts.length) return undefined;
-    this.keeping = this.send().finally(() => { this.keeping = null; });
-    return this.keeping;
+    this.syncing = null;
+    if (this.closed) return;
+    if (!refusal) this.show('kept');
+    else if (refusal.lost) {
+      this.rev = STALE;
+      this.show('waiting');
+    } else if (!this.isText) this.show('gone');
+    else {
+      this.plan(AGAIN_MS);
+      this.show('refused', refusal.message);
+    }
+  }
+
+  follow({ rev, edit, was }) {
+    if (rev <= this.rev) return;
+    const changes = edit && was === this.rev && fromEdit(this.base, this.separator, edit);
+    if (changes) this.merge(changes, rev);
+    else this.rev = STALE;
+  }
+
+  /* At the same place the user's own text comes first, so that two words do not interleave. */
+  merge(changes, rev) {
+    const shown = changes.map(this.unsent);
+    this.unsent = this.unsent.map(changes, true);
+    this.base = changes.apply(this.base);
+    this.rev = rev;
+    if (!shown.empty) this.editor.receive(shown);
+  }
+
+  async reload() {
+    this.heard = [];
+    // A world whose Python is older than the page refuses this, and reports no renames.
+    const path = await ask('locate', { path: this.path, editor: this.name })
+      .catch((refusal) => (refusal.lost ? Promise.reject(refusal) : this.path));
+    if (this.closed) return;
+    if (!isSamePath(path, this.path)) this.watch(path);
+    this.editor.located(path);
+    let first;
+    const text = await download(path, (piece) => {
+      first ??= piece;
+      if (piece.next < piece.size) this.show('loading', piece.next / piece.size);
+      return this.isText;
+    }, this.name);
+    if (typeof text !== 'string') throw new Error('That is no longer a text.');
+    this.settle(this.sent?.step === first.step);
+    this.separator = separatorOf(text);
+    this.merge(difference(this.base, parse(text, this.separator)), first.rev);
+  }
+
+  /* Returns the fields by which the world knows the step. */
+  begin(changes, rest) {
+    this.sent = { changes, step: ++this.step };
+    this.unsent = rest;
+    return { editor: this.name, step: this.step };
+  }
+
+  settle(isTaken) {
+    if (!this.sent) return;
+    if (isTaken) this.base = this.sent.changes.apply(this.base);
+    else this.unsent = this.sent.changes.compose(this.unsent);
+    this.sent = null;
   }
 
   async send() {
-    try {
-      for (let change = this.next(); change; change = this.next()) {
-        this.onState('typing');
-        this.sending = { change, step: ++this.step };
-        const answer = await ask('edit', { path: this.path, rev: this.rev, editor: this.name, step: this.step, ...toBytes(this.base, change) });
-        this.sending = null;
-        if (!answer.changed) {
-          this.taken(change);
-          this.rev = answer.rev;
-        } else if (answer.rev !== this.rev) {
-          // What others typed came before this answer, unless it was too much to be pushed.
-          await this.reload();
-          return;
-        }
-      }
-      this.onState('kept');
-    } catch (refusal) {
-      if (refusal.lost) this.rev = -1; // until it is read anew
-      else this.plan(AGAIN_MS);
-      this.onState(refusal.lost ? 'waiting' : 'refused', refusal.message);
-    }
+    this.show('typing');
+    const { first, rest, edit } = firstStep(this.base, this.separator, this.unsent);
+    const fields = { path: this.path, rev: this.rev, ...edit, ...this.begin(first, rest) };
+    const answer = await ask('edit', fields).catch((refusal) => {
+      if (!refusal.lost) this.settle(false);
+      throw refusal;
+    });
+    this.settle(!answer.changed);
+    // The edits of others came before this answer, unless they were too large to be pushed.
+    if (answer.changed) this.heard.push({ rev: answer.rev ?? Infinity });
+    else this.rev = answer.rev;
   }
 
-  /* What leaves next. Of what is long, old letters go as new ones come. */
-  next() {
-    const read = (from, to) => this.editor.read(from, to);
-    let change = this.unsent.next(this.base, read);
-    if (!change && this.editor.size() !== this.base.length) {
-      // A place was counted otherwise, as among line ends of two kinds: all is compared.
-      this.unsent.parts = [{ at: 0, remove: this.base.length, size: this.editor.size() }];
-      change = this.unsent.next(this.base, read);
-    }
-    if (!change) return null;
-    const text = beginning(change.text);
-    return text.length === change.text.length ? change : { at: change.at, remove: Math.min(change.remove, text.length), text };
+  /* The whole text is one step. The next reload tells whether the world took it. */
+  async create() {
+    this.restores = false;
+    if (this.isText) return;
+    this.settle(false);
+    const all = this.unsent.apply(this.base);
+    const fields = this.begin(this.unsent, CodeMirror.ChangeSet.empty(all.length));
+    this.rev = STALE;
+    await this.editor.create(all.sliceString(0, all.length, this.separator), fields);
   }
 
-  /* Is there something in the editor that the world does not have? */
-  differs() {
-    return this.unsent.parts.length > 0;
-  }
-
-  async close() {
-    await this.keep();
+  close() {
+    this.closed = true;
     clearTimeout(this.timer);
     this.unwatch();
     this.unlisten();

@@ -16,8 +16,9 @@ let surface = null, shownNarrow = null;
 let iconBoxes = () => []; // {x, y, w, h} of each icon on the desktop
 let aside = false; // on this page no window is shown, so that the desktop can be reached
 
-/* `kind.open(window, body)` fills the body and returns {close, resize, focus}; `kind.title(value)`;
- * `kind.size`: [width, height] of a new one; `kind.icon`. */
+/* `kind.open(window, body)` fills the body and returns {close, resize, focus, moved}; without
+ * `moved`, a window whose path changes is rebuilt. `kind.title(value)`; `kind.size`: [width, height] of
+ * a new one; `kind.icon`. */
 export function registerKind(name, kind) {
   kinds[name] = kind;
 }
@@ -138,7 +139,7 @@ class Window {
       button('', 'small', () => this.change({ small: true }), { className: 'button small', title: 'Minimize', ariaLabel: 'Minimize' }),
       button('', 'large', () => this.change({ large: !this.value.large }), { className: 'button large', title: 'Maximize', ariaLabel: 'Maximize' }),
       button('', 'close', () => this.end(), { className: 'button', title: 'Close  (Alt+W)', ariaLabel: 'Close' }));
-    this.element = h('section.window.' + value.kind, { ariaLabel: this.title, onpointerdown: () => this.pressed() }, this.bar, this.body,
+    this.element = h('section.window.' + value.kind, { onpointerdown: () => this.pressed() }, this.bar, this.body,
       ...['n', 'e', 's', 'w', 'ne', 'se', 'sw', 'nw'].map((side) => h('div.grip.' + side, { onpointerdown: (e) => this.resize(e, side) })));
     surface.append(this.element);
     this.content = this.kind.open(this, this.body) ?? {};
@@ -160,6 +161,12 @@ class Window {
   end() {
     ask('window', { window: this.name, value: null }).catch(() => {});
     drop(this.name);
+    layout();
+  }
+
+  reopen() {
+    drop(this.name);
+    windows.set(this.name, new Window(this.name, this.value));
     layout();
   }
 
@@ -186,6 +193,7 @@ class Window {
     element.hidden = narrow ? !isTop : !!value.small || aside;
     element.classList.toggle('top', isTop);
     element.classList.toggle('is-large', !!value.large);
+    element.ariaLabel = this.title;
     element.style.zIndex = number(value.z, 1);
     if (this.label.textContent !== this.title) {
       this.label.textContent = this.title;
@@ -269,7 +277,9 @@ export function beginWindows(element, boxes) {
     for (const [name, value] of thing.items) {
       if (!isWindow(value)) continue;
       const known = windows.get(name);
-      if (known && (known.value.kind !== value.kind || JSON.stringify(known.value.path) !== JSON.stringify(value.path))) drop(name);
+      const isMoved = known && JSON.stringify(known.value.path) !== JSON.stringify(value.path);
+      if (known && (known.value.kind !== value.kind || (isMoved && !known.content.moved))) drop(name);
+      else if (isMoved) known.content.moved();
       if (windows.has(name)) windows.get(name).value = { ...value };
       else windows.set(name, new Window(name, { ...value }));
     }
