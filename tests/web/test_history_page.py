@@ -47,7 +47,7 @@ class HistoryTest(PageTest):
 
     def test_restore_point_from_before_the_file_is_marked_and_not_preselected(self):
         page = self.earlier_versions("new", created=1700001201)
-        page.find(".history button", "before it was created")
+        page.find(".history button", "older than the present file")
         page.find(".ways p", "Choose a restore point")
         self.assertIsNone(page.js("return document.querySelector('[aria-pressed=true]')"))
 

@@ -260,6 +260,8 @@ class UploadTest(EditorTest):
 
     def test_upload_shows_its_progress_and_can_be_cancelled(self):
         page = self.page()
+        sent, bring = [], self.world.browser.bring
+        self.world.browser.bring = lambda client, text: (sent.append(text), bring(client, text))
         held, release = self.hold('"data":"AQEB')
         page.drop(".icons", "a.bin", bytes(36000) + b"\1" * 36000)
         self.until(lambda: held, "the third piece")
@@ -269,6 +271,7 @@ class UploadTest(EditorTest):
         page.click(".notice [aria-label=Close]")
         release()
         page.find(".notice", "a.bin: The upload was cancelled.")
+        self.until(lambda: any('"op":"cancel"' in str(text) for text in sent), "the pieces go")
         self.assertNotIn("a.bin", self.root)
 
     def test_one_undo_returns_three_moved_files(self):

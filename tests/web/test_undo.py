@@ -107,6 +107,13 @@ class LimitsTest(DeskTest):
             name = self.client.value("new", path=[], kind="text", name="€" * 85)
             self.assertLessEqual(len(name.encode()), 255)
 
+    def test_cancelled_upload_leaves_no_pieces(self):
+        file = {"path": [], "name": "a", "upload": 1, "data": "aGk="}
+        self.client.value("upload", **file, last=False)
+        self.client.value("cancel", upload=1)
+        self.client.value("upload", **file, last=True)
+        self.assertEqual(self.root.a, "hi")
+
     def test_large_dict_is_downloaded_as_it_was_at_the_start(self):
         table = {f"key {number}": number for number in range(6000)}
         self.root.table = dict(table)

@@ -430,6 +430,9 @@ class Desktop:
         self._changed(path)
         return name
 
+    def op_cancel(self, client: int, request: dict) -> None:
+        self.uploads[client].files.pop(request["upload"], None)
+
     def op_example(self, client: int, request: dict) -> Any:
         path = example.make(self.things, request.get("name"))
         self._changed(path[:1])

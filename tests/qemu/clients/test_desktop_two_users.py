@@ -191,5 +191,5 @@ class TwoUsers(Scenario):
             wait(saved.exists, "the download")
             self.assertEqual(len(json.loads(saved.read_text())), 600)
         self.menu(bob, "late", "Earlier versions")
-        bob.find(".history button", "before it was created")
+        bob.find(".history button", "older than the present file")
         bob.find(".ways p", "Choose a restore point")

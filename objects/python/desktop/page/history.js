@@ -29,7 +29,7 @@ function row(moment, isChosen, isEarly, choose) {
   return h('button.moment', { type: 'button', ariaPressed: String(isChosen), onclick: choose },
     h('small', {}, String(moment.number)), h('time', {}, dayText(moment.time * 1000)),
     h(moment.name && !isEarly ? 'span.named' : 'span', {},
-      [moment.name ?? LABELS[moment.kind], isEarly && 'before it was created'].filter(Boolean).join(', ')));
+      [moment.name ?? LABELS[moment.kind], isEarly && 'older than the present file'].filter(Boolean).join(', ')));
 }
 
 function nothing(moments) {

@@ -17,14 +17,17 @@ const letters = (bytes) => {
 /* Send bytes in pieces; `fields` go with each of them. */
 export async function upload(bytes, fields, progress = () => {}) {
   const number = Math.floor(Math.random() * 2 ** 30);
-  let at = 0, answer;
-  do {
-    const piece = bytes.subarray(at, at + PIECE_BYTES), size = at ? {} : { size: bytes.length };
-    at += PIECE_BYTES;
-    answer = await ask('upload', { ...fields, ...size, upload: number, data: letters(piece), last: at >= bytes.length });
-    progress(Math.min(1, at / bytes.length));
-  } while (at < bytes.length);
-  return answer;
+  try {
+    for (let at = 0; ; at += PIECE_BYTES) {
+      const data = letters(bytes.subarray(at, at + PIECE_BYTES)), last = at + PIECE_BYTES >= bytes.length;
+      const name = await ask('upload', { ...fields, ...(at ? {} : { size: bytes.length }), upload: number, data, last });
+      if (last) return name;
+      progress((at + PIECE_BYTES) / bytes.length);
+    }
+  } catch (error) {
+    ask('cancel', { upload: number }).catch(() => {});
+    throw error;
+  }
 }
 
 /* All of a thing as text or bytes; `piece` sees each answer and may stop by returning false. Several
