@@ -147,7 +147,7 @@ class DesktopKills(Scenario):
     def test_host_dies_while_a_file_is_dropped_and_it_is_there_once_and_whole(self):
         page = self.page()
         self.kill_amid(page, lambda: page.drop(".icons", "a.bin", FILE), PIECES)
-        self.assertNotIn("a.bin", page.js("return document.body.textContent"))
+        self.assertIsNone(page.js("return document.querySelector('.thing')"))
         page.find(".thing", "a.bin")
         self.assert_value("root['a.bin']", FILE)
         self.assertEqual(self.value("root.keys()"), "['a.bin', 'desktop']")
