@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "include/abi/admins.h"
+#include "include/abi/cluster.h"
 #include "include/abi/paging.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/console.h"
@@ -421,12 +422,14 @@ static uint32_t key_changes(void)
 static __attribute__((noinline)) void wait_in_kernel(uint64_t deadline_ns, uint64_t resumed, uint64_t off_ns,
                                                      uint32_t changes, uint64_t commit_epoch, bool crowded)
 {
+    const int64_t nodes = hooks->watched_nodes != NULL ? hooks->watched_nodes() : 0;
     do {
         abi_require(ABI_CALL_WAIT, deadline_ns, resumed, commit_epoch);
     } while (!abi_frame_waits() && abi_info()->resumed == resumed && !(crowded && abi_transmit_room() >= ABI_FRAME_SLOTS_LOW)
              && abi_info()->off_ns == off_ns && !abi_outage_is_pending() && !STATE(is_lending)
              && key_changes() == changes /* the connections of a revoked key must end */
              && (!arrivals.is_awaited || abi_call(ABI_CALL_PAGING, ABI_PAGING_ARRIVALS, 0, 0) == arrivals.count)
+             && (nodes == 0 || abi_call(ABI_CALL_CLUSTER, ABI_CLUSTER_NODES, 0, 0) == nodes)
              && (commit_epoch == 0 || abi_call(ABI_CALL_COMMIT, commit_epoch, 0, 0) == 0)
              && (deadline_ns == ABI_NEVER || abi_clock() < deadline_ns));
 }

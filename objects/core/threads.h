@@ -78,6 +78,8 @@ struct threads_hooks {
     void (*leave)(struct thread *thread, uint64_t now_ns);
     /* Something happened to `awaited`, for those who wait for more than one thing. NULL: nobody does. */
     void (*event)(const void *awaited);
+    /* ABI_CLUSTER_NODES as poll saw it, if poll is to run at a change; else 0. May be NULL. */
+    int64_t (*watched_nodes)(void);
 };
 
 /* Carve the stacks from [base, base + bytes); returns the bytes used. Called once, at birth. `hooks` is kept. */

@@ -81,6 +81,10 @@ void sockets_close_all(unsigned code, const char *sentence)
 
 static void take_piece(struct socket *socket, const struct websocket_piece *piece)
 {
+    if (piece->kind == WEBSOCKET_BINARY && piece->bytes == 0 && piece->last) {
+        (void)socket_send_message(socket, WEBSOCKET_BINARY, "", 0);
+        return;
+    }
     switch (piece->kind) {
     case WEBSOCKET_TEXT:
     case WEBSOCKET_BINARY:

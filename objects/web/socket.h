@@ -1,8 +1,8 @@
 /* WebSocket connections. A handler (struct socket_handler) serves each URL path.
  *
  * Input stays in the TCP connection until the handler has room. A message is queued to TCP at once
- * and whole, or not at all. The server answers pings but sends none, so an idle page costs
- * nothing. */
+ * and whole, or not at all. The server answers pings but sends none. Scripts cannot send
+ * pings, so it also echoes an empty binary message. */
 #ifndef OBJECTS_WEB_SOCKET_H
 #define OBJECTS_WEB_SOCKET_H
 

@@ -182,7 +182,8 @@ const struct threads_hooks world_hooks = {.poll = poll,
                                           .poll_is_due = poll_is_due,
                                           .enter = enter,
                                           .leave = task_leave,
-                                          .event = observers_note_event};
+                                          .event = observers_note_event,
+                                          .watched_nodes = desktop_watched_nodes};
 
 void world_report_addresses(void)
 {

@@ -129,6 +129,7 @@ struct node_events {
     uint64_t started_ms;                 /* time of day */
     unsigned leader;                     /* who ran the world last; 0: not known */
     uint64_t detections;                 /* of silent leaders, when that was so */
+    uint64_t leaderless_since_ns;        /* 0: a leader is known */
     bool lost[MACHINE_PEERS_MAX + 1];    /* by node number */
     bool joining[MACHINE_PEERS_MAX + 1]; /* without a vote yet */
     node_set replaced;                   /* group_replaced_voters */

@@ -3,6 +3,7 @@
 #include "replicate/world/dry_run.h"
 
 #include "include/abi/backlog.h"
+#include "include/abi/cluster.h"
 #include "include/check.h"
 #include "replicate/world/world_internal.h"
 
@@ -34,6 +35,7 @@ bool dry_run_allows(uint64_t number)
     case ABI_CALL_BACKLOG:
     case ABI_CALL_DELTA_KIB:
     case ABI_CALL_STATUS:
+    case ABI_CALL_CLUSTER:
     case ABI_CALL_DISCARD:
     case ABI_CALL_FETCH:
     case ABI_CALL_PAGING:

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "include/abi/backlog.h"
+#include "include/abi/cluster.h"
 #include "include/abi/crashes.h"
 #include "include/abi/defects.h"
 #include "replicate/world/crash_points.h"
@@ -295,6 +296,9 @@ bool world_call(struct world *world, uint64_t number, const uint64_t arguments[4
         return true;
     case ABI_CALL_STATUS:
         return call_status(world, arguments, result);
+    case ABI_CALL_CLUSTER:
+        *result = world_cluster_call(world, arguments[0]);
+        return true;
     case ABI_CALL_MOMENT:
         return call_moment(world, arguments, result);
     case ABI_CALL_MOVE:

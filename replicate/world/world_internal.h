@@ -11,6 +11,7 @@
 #include "replicate/world/world.h"
 #include "replicate/world/world_access.h"
 #include "replicate/world/clock/world_clock.h"
+#include "replicate/world/world_cluster.h"
 #include "replicate/world/world_cores.h"
 #include "replicate/world/world_keys.h"
 #include "replicate/world/clock/world_outage.h"
@@ -67,6 +68,7 @@ struct world {
     _Atomic unsigned clock_sequence; /* shared_clock.h */
     struct world_outage outage;
     struct world_cores cores;
+    struct world_cluster cluster;
 
     bool is_dry_run;                 /* then `hosting` is set, too */
     struct world *before_dry_run;    /* a copy of all this */

@@ -48,8 +48,9 @@ class Served(DesktopTest):
         self.client.until(lambda: top["counter"] == ["object", "", 0, "Counter"])
         items = self.client.watch(["counter"])
         self.client.until(lambda: "add" in items)
+        self.assertEqual(items["add"][3], "(amount)")
         self.client.value("set", path=["counter", "count"], value=5)
-        self.assertEqual(self.client.value("call", path=["counter", "add"], arguments=[2]), 7)
+        self.assertEqual(self.client.value("call", path=["counter", "add"], arguments=[2]), "7")
         self.client.until(lambda: items["count"][1] == "7")
         self.assertIn("another process",
                       self.client.answer("set", path=["counter", "log", 0], value=2)["error"])
@@ -81,6 +82,7 @@ class Served(DesktopTest):
         self.assertEqual(self.client.value("read", path=["foreign", "text"])["text"], "?")
         self.settle()
         self.client.until(lambda: "No answer" in self.top["foreign"][1])
+        self.assertEqual(len(self.top["foreign"]), 5, "it is marked as out of date")
         self.shell("rm /etc/reply")  # the server fails at its next request
         self.open_until("foreign", "no valid reply")
         self.open_until("foreign", "has ended")

@@ -203,6 +203,11 @@ class Page:
         keyboard = {"type": "key", "id": "keys", "actions": actions}
         self.ask("POST", "/actions", {"actions": [keyboard]})
 
+    def hide(self):
+        """As a tab in the background."""
+        self.ask("POST", "/window/minimize", {})
+        self.wait("document.hidden")
+
     def picture(self, name):
         with open(name, "wb") as file:
             file.write(base64.b64decode(self.ask("GET", "/screenshot")))

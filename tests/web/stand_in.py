@@ -281,7 +281,7 @@ class Browser:
         return list(self.world.failures)
 
     def resumed(self):
-        return self.world.resumed, self.world.stood_ms
+        return self.world.resumed, self.world.stood_ms, self.world.cause
 
 
 class World:
@@ -289,7 +289,7 @@ class World:
         self.root, self.sessions, self.failures = Directory(), {}, []
         self.thread_sessions = {}
         self.node, self.up = 1, {1, 2, 3}
-        self.resumed, self.stood_ms = 0, 0
+        self.resumed, self.stood_ms, self.cause = 0, 0, "other"
         self.moments, self.restored = [], None
         self.memory = 1 << 30  # that is free
         self.browser = Browser(self, deliver)
@@ -305,9 +305,10 @@ class World:
     def fail(self, session, text):
         self.failures.append((session.name, 1, int(time.time() * 1000), text))
 
-    def go_on(self, node, stood_ms):
+    def go_on(self, node, stood_ms, cause="failover"):
         """The world resumes on another node."""
-        self.node, self.stood_ms, self.resumed = node, stood_ms, self.resumed + 1
+        self.node, self.stood_ms, self.cause = node, stood_ms, cause
+        self.resumed += 1
         self.browser.poke()
 
     def run(self, path):
@@ -326,7 +327,7 @@ class World:
         if node not in self.up:
             raise RuntimeError("that node is down")
         time.sleep(0.05)
-        self.go_on(node, 12)
+        self.go_on(node, None, "handover")
 
     def end(self, number):
         import ctypes
@@ -376,6 +377,8 @@ class World:
         package.__path__ = [os.path.join(TOP, "objects", "python")]
         sys.stdout = Output(self, sys.stdout)
         sys.modules["world_modules"] = package
+        rpc = sys.modules.setdefault("_rpc", types.ModuleType("_rpc"))
+        rpc.__path__ = [os.path.join(TOP, "objects", "python", "rpc")]
         steering.install()
         from world_modules import desktop
         return desktop

@@ -1,5 +1,7 @@
 """The window `Control` in a headless Chromium."""
 
+from unittest import mock
+
 import steering
 import test_page
 from test_control import STEERS
@@ -89,12 +91,22 @@ class Window(test_page.PageTest):
         page.find(".alarm[data-state=acknowledged]")
         self.assertEqual(page.js("return [document.title, document.images.length]"), ["Eidolon", 0])
 
+    def test_values_of_a_control_process_that_does_not_answer_show_their_age(self):
+        self.root["p.py"] = STEERS
+        page = self.open()
+        self.world.browser.bring(1, '{"id": 0, "op": "run", "path": ["p.py"]}')
+        page.find(".task")
+        (_, module), = self.world.browser.loaded("control")
+        with mock.patch.object(module.panel, "silent_since_ms", 1, create=True):
+            page.find(".told[data-age$='s old']", "does not answer")
+
     def test_window_of_a_plant_at_rest_is_sent_nothing(self):
         self.root["p.py"] = STEERS
         page = self.open(width=390, height=780)
         self.world.browser.bring(1, '{"id": 0, "op": "run", "path": ["p.py"]}')
         page.click(".session .button", "Stop")
         page.find(".task[data-state=stopped]")
+        page.hide()
         page.js("return new Promise((done) => setTimeout(done, 300))")
         before = self.server.frames
         page.js("return new Promise((done) => setTimeout(done, 700))")

@@ -310,15 +310,16 @@ class SurvivalTest(PageTest):
         self.server.do("leave")
         page.find(".door", "eidolon desktop DIR")
 
-    def test_idle_page_sends_nothing_and_is_sent_nothing(self):
+    def test_hidden_page_sends_nothing_and_is_sent_nothing(self):
         self.root.a = 1
         page = self.page()
         page.click(".chip")
         page.find(".window.cluster .node")
+        page.hide()
         page.js("""window.sent = 0; const send = WebSocket.prototype.send;
             WebSocket.prototype.send = function (data) { sent++; send.call(this, data); };""")
         before = self.server.frames
-        page.js("return new Promise((done) => setTimeout(done, 1500))")
+        page.js("return new Promise((done) => setTimeout(done, 3500))")  # beyond a heartbeat
         self.assertEqual((page.js("return window.sent"), self.server.frames), (0, before))
 
 

@@ -165,7 +165,7 @@ class ThingsTest(DeskTest):
         self.world.browser.bring(1, json.dumps(request))
         self.assertIn("release", self.client.value("hello"))
         release.set()
-        self.assertEqual(self.client.push(), {"id": 900, "value": True})
+        self.assertEqual(self.client.push(), {"id": 900, "value": "true"})
 
     def test_thing_that_raises_when_it_is_shown_hides_no_other(self):
         class Broken:

@@ -77,6 +77,19 @@ class SystemPageTest(with_python.PythonTest):
         self.page.click("tr.is-program:last-child .button", "End")
         self.page.wait(SAYS, "Terminated")
 
+    def test_a_shell_that_has_exited_starts_again_as_a_shell(self):
+        self.choose("Shell")
+        self.page.wait(SAYS, "# ")
+        self.page.type("exit")
+        self.page.type("Enter")
+        self.page.wait(SAYS, "This session has ended")
+        self.page.type("Enter")
+        self.page.wait("!document.querySelector('.body.cut')")
+        self.page.type("echo $((6 * 7))th")
+        self.page.type("Enter")
+        self.page.wait(SAYS, "42th")
+        self.value("__import__('eidolon').stop('shell')")
+
     def test_the_systems_folders_are_shown_when_asked_for(self):
         self.assertEqual(self.page.js("return document.querySelectorAll('.thing').length"), 0)
         self.choose("folders")

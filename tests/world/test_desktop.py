@@ -15,7 +15,7 @@ class Browser:
     def loaded(self, name): return []
     def sessions(self): return [("main", False, 1)]
     def failures(self): return []
-    def resumed(self): return 0, 0
+    def resumed(self): return 0, None, "other"
 browser = Browser()
 desk = desktop.requests.Desktop(browser, root, Directory)
 desk.take(1, "")

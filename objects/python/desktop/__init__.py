@@ -5,9 +5,9 @@ own. `browser` offers:
 
     receive(pause_ms)   waits for the next (client, text): a text frame of that browser. '': it has
                         come; None: it has gone; True: it takes frames again. (0, None): programs
-                        have run since the last return, or the world goes on on another node; not
-                        sooner than after pause_ms, and never if that is None. So an idle world is
-                        not woken.
+                        of other sessions have run since the last return, the world has resumed, or
+                        a node has changed; not sooner than after pause_ms, and never if that is
+                        None. So an idle world is not woken.
     send(client, text)  queues a frame, whole. False: it was not, that browser takes no more now
     run(path, session)  starts the program there in the session of that name, or in one of its own
                         (None), which stays with what it said; returns the session's name. OSError:
@@ -15,8 +15,8 @@ own. `browser` offers:
     loaded(name)        (session, module) of each session that has loaded the module of that name
     sessions()          (name, busy, viewers) of each session
     failures()          (session, thread, at_ms, text) of each exception that ended something
-    resumed()           (how often the world went on on a node, ms that it last stood still or
-                        None if it cannot tell)
+    resumed()           (how often the world has resumed, its last pause in ms or None, the cause)
+    poke()              makes `receive` return (0, None) at once
 
 and in a world with a system:
 
@@ -30,7 +30,6 @@ and in a world with a system:
     proxy(path)         a proxy for the socket there
     is_object(proxy)    whether it is known to speak the object protocol; it sends nothing
     call(proxy, method, params, seconds)    as `_rpc.client.call`
-    poke()              makes `receive` return (0, None) at once
 
 There `receive` heeds only programs of sessions; others by files that were looked at since it last
 gave (0, None), and all if `programs` or `heed_all` was called since.

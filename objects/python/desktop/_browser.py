@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 HEAD = struct.Struct("<2i6I")  # struct python_browsers
 MESSAGE_BYTES_MAX, KEY_BYTES, ANSWER_BYTES = 32768, 32, 400
 CAME, GONE, MESSAGE, READY, POKED = range(5)  # enum browser_event_kind
+CAUSES = ("other", "handover", "start", "failover")  # include/abi/cluster.h
 NAME_MAX = 24  # of a session: `-2` fits behind it
 # Of inotify: names in a folder; and its files, too. Each watch adds to the last, and tells once.
 OF_NAMES, OF_FILES = 0xA0000FC0, 0xA0000FC6
@@ -120,8 +121,9 @@ def poke() -> None:
     _world.ask(_world.POKE)
 
 
-def resumed() -> tuple[int, None]:
-    return _world.ask(_world.FACT, _world.FACT_RESUMED), None
+def resumed() -> tuple[int, int | None, str]:
+    pause_ms, cause = divmod(_world.ask(_world.FACT, _world.FACT_RESUME_CAUSE), 8)
+    return _world.ask(_world.FACT, _world.FACT_RESUMED), pause_ms or None, CAUSES[cause]
 
 
 # --- Sessions

@@ -22,14 +22,19 @@ POINTS_MAX = 600  # of a plot; then every second one goes
 PLANT_TEXT_MAX = 1000  # characters of a name or an error in the window `Control`
 TRENDS_KEPT_MAX = 64  # that were read for it
 EVENTS_MAX = 20  # moves and deaths of nodes that are remembered
-WAITED_MS_MAX = 600000  # that a browser says it waited: longer ones slept
-CALLS_MAX = 4  # methods that browsers called and that run still
+WAITED_MS_MAX = 7 * 86400000  # that a browser says it had no answer
+CALLS_MAX = 16  # calls and assignments of browsers that have not ended
+RESULT_MAX = 2000  # characters of a call's result
+PARAMETERS_MAX = 300  # characters of a method's parameters
 ARGUMENTS_MAX = 16
 RUNS_MAX = 200  # characters of a program's command line
 BYTES_STEP, MS_STEP = 100000, 100  # of what a program uses: a smaller change is worth no push
 
 PAUSE_MS = 200  # between two looks at what programs changed: each push costs some 8 KB of log
-PAUSE_SHARE = 10  # and ten times what the last look took, so that looking costs a tenth at most
+PAUSE_SHARE = 10  # and ten times what the last look took, so that looking costs a tenth,
+PAUSE_MS_MAX = 1000  # ... unless values would then be older than two seconds
+GETTER_S = 0.1  # for which a look waits for a property or a __repr__
+GETTERS_MAX = 16  # slower ones that run at once
 SCREENS_MAX = 64  # users whose screens the menu offers
 
 # Objects of other processes

@@ -35,6 +35,8 @@ def show(browser: Any) -> dict:
             thing = [session] + [_short(part) for part in thing]
             names = thing[: 5 if thing[1] == "value" else 3]
             shown["/".join([str(name) for name in names])] = thing
+        if since_ms := vars(panel).get("silent_since_ms"):
+            shown[session + "/silent"] = [session, "silent", since_ms]
     return shown
 
 

@@ -12,14 +12,16 @@ import time
 
 import eidolon
 
-from . import example, layout, plant, system, texts
+from . import calls, example, layout, plant, system, texts
 from .files import file, file_of, is_text, state
+from .getters import Getters
 from .limits import (
     ARGUMENTS_MAX,
     CALLS_MAX,
     CLIENTS_MAX,
     EVENTS_MAX,
     PAUSE_MS,
+    PAUSE_MS_MAX,
     PAUSE_SHARE,
     PIECE_PLAIN_BYTES_MAX,
     SCREENS_MAX,
@@ -27,7 +29,7 @@ from .limits import (
 )
 from .plots import Plots, now_ms
 from .served import Servers
-from .shown import contents_of, cut, kind_of, plain, show
+from .shown import contents_of, cut, show
 from .things import GONE, Refused, Things, check_name, check_path, followed
 from .watching import Watching
 
@@ -43,7 +45,10 @@ class Desktop:
         self.browser = browser
         self.things = Things(root, folder)
         self.servers = self.things.servers = Servers(browser)
+        self.getters = self.things.getters = Getters(self._refresh)
         self.watching = Watching(browser.send, self._look)
+        self.lock = _thread.RLock()  # against the threads of slow getters
+        self.look_at = 0.0  # the earliest time for the next look
         self.plots = Plots()
         self.trends = plant.Trends()
         self.uploads: dict[int, texts.Uploads] = {}  # and who is here
@@ -53,16 +58,24 @@ class Desktop:
         self.pages: dict[int, str] = {}  # by browser; a page outlives its connections
         self.things.on_move = self._follow
         self.readings: dict[tuple, texts.Reading] = {}  # by browser and editor
-        self.calls, self.began_ms = 0, now_ms()
+        self.calls: set[object] = set()
+        self.began_ms = now_ms()
         self.node, self.resumed = eidolon.node(), browser.resumed()[0]
         self.restored = eidolon.restored()
-        self.moving: Any = None  # the node that a user chose
         self.events: list[Any] = []
 
     def take(self, client: int, text: Any) -> Any:
         """What `receive` gave. Returns for how long not to be woken by programs, in ms; None: for
         ever, as nobody looks."""
-        started = time.monotonic()
+        with self.lock:
+            self._take(client, text)
+            if self.uploads or self._plotted():
+                return max(0, int((self.look_at - time.monotonic()) * 1000))
+            self.getters.next_round()
+            self.getters.forget_unused()
+            return None
+
+    def _take(self, client: int, text: Any) -> None:
         if client and text == "":
             self.uploads[client], self.answers[client] = texts.Uploads(), []
         elif client and text is None:
@@ -76,12 +89,8 @@ class Desktop:
             self._ready(client)
         elif client:
             self._request(client, text)
-            return PAUSE_MS
         else:
             self.look()
-        if not self.uploads and not self._plotted():
-            return None
-        return max(PAUSE_MS, int((time.monotonic() - started) * 1000 * PAUSE_SHARE))
 
     # --- Looking ------------------------------------------------------------------------------
 
@@ -93,44 +102,62 @@ class Desktop:
         """Programs have run: tell what they changed."""
         if not self.servers.begin_refresh():
             return
+        started = time.monotonic()
         self._notice_moves()
-        plotted = self._plotted()
-        self.plots.keep([name for name, window in plotted])
-        for name, window in plotted:
-            try:
-                self.plots.add(name, self.things.find(window.get("path")))
-            except Exception:
-                pass  # it is gone, or raises: there is no point then
-        self.watching.refresh_all()
+        self.getters.next_round()
+        self._refresh()
+        self.getters.forget_unused()
         self.servers.end_refresh()
+        pause_ms = max(PAUSE_MS, (time.monotonic() - started) * 1000 * PAUSE_SHARE)
+        self.look_at = time.monotonic() + min(pause_ms, PAUSE_MS_MAX) / 1000
 
-    def _notice_moves(self) -> None:
-        count, stood_ms = self.browser.resumed()
+    def _refresh(self) -> None:
+        with self.lock:
+            plotted = self._plotted()
+            self.plots.keep([name for name, window in plotted])
+            for name, window in plotted:
+                with contextlib.suppress(Exception):  # it is gone, or raises: there is no point
+                    value = self._things_on(window.get("path"))[-1]
+                    if not self.getters.take_mark():
+                        self.plots.add(name, value)
+            self.watching.refresh_all()
+
+    def _things_on(self, path: Any) -> list:
+        """The things on it, from `root` on."""
+        ends = range(len(check_path(path)) + 1)
+        return list(self.getters.run(lambda: [self.things.find(path[:end]) for end in ends]))
+
+    def _notice_moves(self, is_late: bool = False) -> None:
+        """`is_late`: it has happened while nobody looked."""
+        count, pause_ms, cause = self.browser.resumed()
         if count == self.resumed and eidolon.restored() == self.restored:
             return
         self.resumed, before, self.node = count, self.node, eidolon.node()
-        event = {"at": now_ms(), "from": before, "to": self.node, "ms": stood_ms}
-        event["asked"], event["waited"] = self.moving == self.node, 0
+        event = {"at": now_ms(), "from": before, "to": self.node, "ms": pause_ms, "waited": 0,
+                 "asked": cause == "handover", "start": cause == "start", "late": is_late}
         if eidolon.restored() != self.restored:
             self.restored = eidolon.restored()
             event["back"] = int(self.restored * 1000)
-        self.moving = None
         self.events = (self.events + [event])[-EVENTS_MAX:]
 
-    def _look(self, path: Any) -> tuple:
+    def _look(self, path: Any) -> Any:
         """(head, items, text's state) of what is watched."""
         if isinstance(path, str):
             return None, dict(self._topic(path)), None
+        return self.getters.run(lambda: self._look_at(path))
+
+    def _look_at(self, path: list) -> tuple:
         try:
             value = self.things.find(path)
             name = path[-1] if path else ""
-            kind = kind_of(self.things, name, value)
-            items = contents_of(self.things, kind, value)
-            return show(self.things, name, value), items, state(value) if is_text(value) else None
+            head = show(self.things, name, value)
+            items = contents_of(self.things, head[0], value)
+            return head, items, state(value) if is_text(value) else None
         except Refused:
             return ["gone", "", 0, ""], {}, None
         except Exception as error:
-            return ["object", "<%s>" % type(error).__name__, 0, ""], {}, None
+            mark = self.getters.take_mark()
+            return ["object", "<%s>" % type(error).__name__, 0, "", *mark], {}, None
 
     def _topic(self, name: str) -> Any:
         """What has no place below `root`: pairs of keys and values."""
@@ -139,6 +166,7 @@ class Desktop:
         if name == "@places":
             return layout.places(self.things)
         if name == "@cluster":
+            self._notice_moves()  # also one in the middle of a look
             facts = [("node", eidolon.node()), ("events", [dict(event) for event in self.events])]
             return facts + [(node["node"], node) for node in eidolon.nodes()]
         if name == "@sessions":
@@ -235,15 +263,19 @@ class Desktop:
         )
 
     def op_hello(self, client: int, request: dict) -> Any:
-        self._notice_moves()  # one that comes back after a rewind is to hear of it first
+        self._notice_moves(is_late=True)  # one that returns after a rewind hears of it first
         facts = {"release": eidolon.release, "client": client, "clients": CLIENTS_MAX}
         screens = self.browser.screens()[:SCREENS_MAX] if system.is_there(self.browser) else []
         return dict(facts, system=system.is_there(self.browser), screens=screens)
+
+    def op_beat(self, client: int, request: dict) -> None:
+        """A heartbeat: its answer shows that the cluster commits, and that the desktop runs."""
 
     def op_watch(self, client: int, request: dict) -> None:
         path = request.get("path")
         if not isinstance(path, str):
             check_path(path)
+            self.getters.next_round()
         self.watching.begin(client, path)
         if self.servers.watched and not isinstance(path, str):
             with contextlib.suppress(Exception):  # its window shows that it is gone, or raises
@@ -307,45 +339,63 @@ class Desktop:
         path, value = check_path(request.get("path")), request.get("value")
         if not path:
             raise Refused("Invalid path.")
-        holder, old = self.things.find(path[:-1]), self.things.find(path)
+        *holders, old = self._things_on(path)
         if isinstance(old, float) and type(value) is int:
+            if float(value) != value:
+                raise Refused("That would become %r, as this number is a float." % float(value))
             value = float(value)
-        if served := self.servers.find(holder):
+        if served := self.servers.find(holders[-1]):
             return self._call_beside(client, request, served.method("rpc.set"), [path[-1], value])
         self.things.check_local(path)
         if isinstance(old, tuple) or self.things.is_directory(old):
             raise Refused("That cannot be changed as a whole.")
-        if self.things.is_directory(holder):
-            self.things.change("change of %s" % path[-1], [(path, value)])
-        else:
-            self.things.store(holder, path[-1], value)
+        if not self.things.is_directory(holders[-1]):
+            return self._defer(client, request, lambda done: calls.assign(
+                self.things, holders, path[-1], value, done))
+        self.things.change("change of %s" % path[-1], [(path, value)])
         self._changed(path)
 
     def op_call(self, client: int, request: dict) -> Any:
-        """In a thread of its own, as it may take for ever; its answer comes when it has ended."""
-        function = self.things.find(request.get("path"))
-        arguments = request.get("arguments", [])
-        if not callable(function):
+        path, arguments = check_path(request.get("path")), request.get("arguments", [])
+        *holders, function = self._things_on(path)
+        if not callable(function) or not holders:
             raise Refused("That cannot be called.")
         if not isinstance(arguments, list) or len(arguments) > ARGUMENTS_MAX:
-            raise Refused("Invalid arguments.")
-        return self._call_beside(client, request, function, arguments)
+            raise Refused("A call takes at most %d arguments here." % ARGUMENTS_MAX)
+        if self.servers.find(holders[-1]):
+            return self._call_beside(client, request, function, arguments)
+        return self._defer(client, request, lambda done: calls.call(
+            self.things, holders, path[-1], function, arguments, done))
 
-    def _call_beside(self, client: int, request: dict, function: Any, arguments: list) -> Any:
-        if self.calls >= CALLS_MAX:
-            raise Refused("%d calls are still running. Wait for one to end." % self.calls)
-        self.calls += 1
-        _thread.start_new_thread(self._call, (client, request.get("id"), function, arguments))
+    def _defer(self, client: int, request: dict, start: Any) -> Any:
+        """`start(done)` begins what may take for ever. Other requests do not wait for it."""
+        def done(**answer: Any) -> None:
+            self.calls.discard(done)
+            if self.answers.get(client) is answers:  # not a later browser with its number
+                self._answer(client, request.get("id"), **answer)
+            self.browser.poke()
+
+        if len(self.calls) >= CALLS_MAX:
+            raise Refused("%d calls are still running. Wait for one to end." % CALLS_MAX)
+        answers = self.answers.get(client)
+        self.calls.add(done)
+        try:
+            start(done)
+        except BaseException:
+            self.calls.discard(done)
+            raise
         return _LATER
 
-    def _call(self, client: int, number: Any, function: Any, arguments: list) -> None:
-        try:
-            self._answer(client, number, value=plain(function(*arguments)))
-        except BaseException as error:
-            told = "%s: %s" % (type(error).__name__, error)
-            self._answer(client, number, error=cut(told, 1000))
-        finally:
-            self.calls -= 1
+    def _call_beside(self, client: int, request: dict, function: Any, arguments: list) -> Any:
+        """For functions of ours that wait: for another process, a session or a node."""
+        def run(done: Any) -> None:
+            try:
+                answer = {"value": calls.text_of(function(*arguments))}
+            except BaseException as error:
+                answer = {"error": cut("%s: %s" % (type(error).__name__, error), 1000)}
+            done(**answer)
+
+        return self._defer(client, request, lambda done: _thread.start_new_thread(run, (done,)))
 
     # --- Contents -----------------------------------------------------------------------------
 
@@ -481,6 +531,10 @@ class Desktop:
     def op_shell(self, client: int, request: dict) -> str:
         return system.begin_shell(self.browser)
 
+    def op_revive(self, client: int, request: dict) -> None:
+        if request.get("session") not in [name for name, _, _ in self.browser.sessions()]:
+            system.begin_shell(self.browser, check_name(request.get("session")))
+
     def op_end(self, client: int, request: dict) -> Any:
         """A process is sent its signal; a session has ended when the answer comes."""
         if "session" not in request:
@@ -494,13 +548,13 @@ class Desktop:
         self._refresh_topic("@sessions")
 
     def op_waited(self, client: int, request: dict) -> None:
-        """For so long this browser waited when the world went on elsewhere: the longest counts."""
+        """For so long this browser had no answer before an event: the longest counts."""
         at, waited = request.get("at"), request.get("ms")
         if not isinstance(waited, int) or not 0 <= waited <= WAITED_MS_MAX:
             raise Refused("Invalid time.")
         for event in self.events:
             if event["at"] == at:
-                event["waited"] = max(event["waited"], waited)
+                event.update(waited=max(event["waited"], waited), late=False)
         self._refresh_topic("@cluster")
 
     def op_moments(self, client: int, request: dict) -> Any:
@@ -512,10 +566,7 @@ class Desktop:
         node = request.get("node")
         if node == eidolon.node():
             return None
-        self.moving = node
-        _thread.start_new_thread(self._call, (client, request.get("id"), eidolon.move, [node]))
-        self.calls += 1
-        return _LATER
+        return self._call_beside(client, request, eidolon.move, [node])
 
 
 _LATER = GONE  # the answer comes from a thread

@@ -22,6 +22,7 @@ from typing import Any
 
 from . import limits
 from .files import file
+from .plots import now_ms
 
 IDLE, ASKING, ANSWERED, SETTLED = range(4)
 NO_METHOD = -32601
@@ -81,21 +82,24 @@ class Served:
         self.line = ""
         self.members: dict[str, Any] = {}
         self.retry_at = self.retry_s = 0.0
+        self.mark: list[int] = []  # [since when] `members` are out of date
 
-    def method(self, name: str) -> Any:
+    def method(self, name: str, parameters: object = None) -> Any:
         def call(*arguments: object) -> Any:
             try:
-                return Reader().read(
-                    self.browser.call(self.proxy, name, arguments, limits.SERVED_CALL_S))
+                return self.browser.call(self.proxy, name, arguments, limits.SERVED_CALL_S)
             except TimeoutError as error:
                 if hasattr(error, "code"):  # the method's own
                     raise
                 raise TimeoutError("the server does not answer; the call may still run") from None
 
         call.__name__ = text_of(name)
+        vars(call)["_parameters"] = [text_of(one)[:limits.LINE_MAX] for one in parameters[
+            :limits.ARGUMENTS_MAX]] if type(parameters) is list else None
         return call
 
     def describe(self) -> None:
+        mark = self.mark or [now_ms()]
         try:
             self.take(self.browser.call(self.proxy, "rpc.describe", [], limits.DESCRIBE_S))
             self.retry_s = 0
@@ -110,6 +114,7 @@ class Served:
                 self.line, self.members = text_of(error) or type(error).__name__, {}
             self.retry_s = 2 * self.retry_s or limits.DESCRIBE_RETRY_S
             self.retry_at = time.monotonic() + self.retry_s
+        self.mark = mark if self.retry_s and self.members else []
 
     def take(self, description: Any) -> None:
         found = description if type(description) is dict else {}
@@ -121,7 +126,8 @@ class Served:
         reader = Reader()
         members = {key: reader.read(values[key])
                    for key in list(values)[:limits.SERVED_NAMES_MAX] if is_name(key)}
-        members.update((key, self.method(key))
+        parameters = found["parameters"] if type(found.get("parameters")) is dict else {}
+        members.update((key, self.method(key, parameters.get(key)))
                        for key in found["methods"][:limits.SERVED_NAMES_MAX] if is_name(key))
         self.type, self.line, self.members = text_of(name)[:limits.LINE_MAX], "", members
 

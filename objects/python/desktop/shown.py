@@ -7,8 +7,10 @@ from __future__ import annotations
 
 from __future__ import annotations
 
+from types import FunctionType, MethodType
+
 from .files import file, is_text, letters, listing
-from .limits import ITEMS_MAX, LINE_MAX
+from .limits import ITEMS_MAX, LINE_MAX, PARAMETERS_MAX
 from .things import GONE, Things
 
 TYPE_CHECKING = False
@@ -48,7 +50,7 @@ def cut(text: str, most: int = LINE_MAX) -> str:
     return text if len(text) <= most else text[: most - 1] + "\u2026"
 
 
-def line_of(kind: str, value: Any) -> str:
+def line_of(things: Things, kind: str, value: Any) -> str:
     if kind in ("text", "program") and type(value) is file:
         return cut(letters(value, 0, 4 * (LINE_MAX + 1)))
     if kind in ("text", "program"):
@@ -61,7 +63,19 @@ def line_of(kind: str, value: Any) -> str:
         return ""
     if kind == "code":
         return cut(getattr(value, "__name__", "") or "")
-    return cut(repr(value))
+    if type(value).__repr__ is object.__repr__:
+        return cut(repr(value))
+    return str(things.getters.get(value, "__repr__", lambda: cut(repr(value))))
+
+
+def parameters_of(value: Any) -> str:
+    """As in a `def`, with the parentheses; empty if they are unknown."""
+    if type(value) not in (FunctionType, MethodType):
+        return ""
+    from _rpc.signatures import Signature
+
+    texts = getattr(value, "_parameters", Signature(value, type(value) is MethodType).texts())
+    return "" if texts is None else cut(f"({', '.join(texts)})", PARAMETERS_MAX)
 
 
 def bytes_of(text: Any) -> Any:
@@ -82,25 +96,26 @@ def size_of(kind: str, value: Any) -> int:
 
 
 def show(things: Things, name: Any, value: Any) -> list:
-    """[kind, line, size, type]"""
+    """[kind, line, size, type], and since when that is out of date, if it is."""
     kind = kind_of(things, name, value)
     if kind == "object" and (served := things.servers.find(value)):
-        return [kind, cut(served.line), 0, served.type]
+        return [kind, cut(served.line), 0, served.type, *served.mark]
     try:
-        line = line_of(kind, value)
+        line = line_of(things, kind, value)
     except Exception as error:
         line = "<%s>" % type(error).__name__
-    return [kind, line, size_of(kind, value), type(value).__name__ if kind == "object" else ""]
+    type_name = type(value).__name__ if kind == "object" else parameters_of(value)
+    return [kind, line, size_of(kind, value), type_name, *things.getters.take_mark()]
 
 
-def _attributes(value: Any) -> Any:
+def _attributes(things: Things, value: Any) -> Any:
     own = getattr(value, "__dict__", None) or {}
     seen = set()
     for name in list(own) + dir(value):
         if isinstance(name, str) and not name.startswith("_") and name not in seen:
             seen.add(name)
             try:
-                yield name, getattr(value, name)
+                yield name, things.getters.attribute(value, name)
             except Exception as error:
                 yield name, error
 
@@ -118,7 +133,7 @@ def contents_of(things: Things, kind: str, value: Any) -> dict:
     elif kind == "object" and (served := things.servers.find(value, opens=True)):
         pairs = served.members.items()
     elif kind in ("object", "code"):
-        pairs = _attributes(value)
+        pairs = _attributes(things, value)
     shown: dict[Any, list] = {}
     for name, member in pairs:
         if len(shown) == ITEMS_MAX:
@@ -126,10 +141,3 @@ def contents_of(things: Things, kind: str, value: Any) -> dict:
         if value is not things.root or name != "desktop":
             shown[name] = show(things, name, member)
     return shown
-
-
-def plain(value: Any) -> Any:
-    """The value as JSON has it, or a line about it: what a call gave back."""
-    if isinstance(value, (int, float, str, bool, type(None))):
-        return cut(value, 2000) if isinstance(value, str) else value
-    return cut(repr(value), 2000)

@@ -52,11 +52,11 @@ def programs(browser: Any) -> list:
     return pairs
 
 
-def begin_shell(browser: Any) -> str:
+def begin_shell(browser: Any, name: str = "shell") -> str:
     """Returns the name of its session."""
     check(browser)
     taken = [session[0] for session in browser.sessions()]
-    name, number = "shell", 1
+    number = 1
     while name in taken:
         number += 1
         name = "shell-%d" % number

@@ -64,6 +64,7 @@ class Things:
     def __init__(self, root: Any, folder: Any) -> None:
         self.root, self.folder = root, folder
         self.servers: Any = None  # the desktop's served.Servers
+        self.getters: Any = None  # and its getters.Getters
         self.on_move: Any = None  # is called with the old path and the new one
         self.actor: tuple = None, None  # the page of the current request, and its action's name
         self.undone: list[Action] = []  # what can be undone, oldest first
@@ -90,7 +91,7 @@ class Things:
             return holder[key] if isinstance(key, int) and 0 <= key < len(holder) else GONE
         if served := self.servers.find(holder, opens=True):
             return served.members.get(key, GONE)
-        return getattr(holder, key, GONE) if isinstance(key, str) else GONE
+        return self.getters.attribute(holder, key, GONE) if isinstance(key, str) else GONE
 
     def find(self, path: Any) -> Any:
         value = self.root

@@ -12,6 +12,7 @@ import json
 
 from .files import file_of, is_same, state
 from .limits import FRAME_BYTES_MAX, WATCHED_MAX
+from .plots import now_ms
 from .shown import bytes_of
 from .things import Refused
 
@@ -119,7 +120,8 @@ class Watching:
         """In as many frames as it takes. False: the browser takes no more now."""
         told = watched.clients[client]
         while True:
-            message = {"path": watched.path, "rev": watched.rev, "head": watched.head}
+            message = {"path": watched.path, "rev": watched.rev, "head": watched.head,
+                       "now": now_ms()}
             head = json.dumps(dict(message, **extra))
             if len(bytes_of(head)) > FRAME_BYTES_MAX - FRAME_REST_BYTES_MAX:
                 head = json.dumps(message)  # who is not told the edit reads the text anew

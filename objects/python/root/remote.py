@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import itertools
 import operator
+import time
 
 from _sessions import channel, imports, session, values
 
@@ -105,14 +106,16 @@ class Panel:
     def __init__(self, number: int) -> None:
         self.number, self.seconds = number, float(PANEL_S)
         self.last: dict[str, Any] = {"look": [], "runs": True}
+        self.silent_since_ms = 0  # since 1970; 0: it answers
         self.panel = self  # it stands for the module `control`, too
 
     def ask(self, function: str, *arguments: object) -> Any:
         seconds, self.seconds = self.seconds, PANEL_S
+        since_ms, self.silent_since_ms = self.silent_since_ms or int(time.time() * 1000), 0
         try:
             return channel.ask(self.number, "panel", function, arguments, seconds=seconds)
         except TimeoutError:
-            self.seconds = PANEL_STUCK_S
+            self.seconds, self.silent_since_ms = PANEL_STUCK_S, since_ms
             raise ValueError("the control process does not answer; it may act later") from None
         except channel.Gone:
             self.last.update(look=[], runs=False)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "include/abi/cluster.h"
 #include "include/condition.h"
 #include "include/release.h"
 #include "objects/core/abi_calls.h"
@@ -182,6 +183,8 @@ static int64_t report(uint64_t fact)
     switch (fact) {
     case PYTHON_FACT_RESUMED:
         return (int64_t)abi_info()->resumed;
+    case PYTHON_FACT_RESUME_CAUSE:
+        return abi_call(ABI_CALL_CLUSTER, ABI_CLUSTER_RESUME, 0, 0);
     case PYTHON_FACT_EPOCH:
         return abi_call(ABI_CALL_COMMIT, 0, 0, 0);
     case PYTHON_FACT_OFF_NS:

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/abi/cluster.h"
 #include "objects/core/abi_calls.h"
 #include "objects/core/gates.h"
 #include "objects/core/language.h"
@@ -35,8 +36,10 @@ struct desktop {
     uint32_t news;
     uint32_t observer; /* the number of the thread that receives: its own turns are no news */
     bool heeds_all;
-    struct file *changes; /* held by that thread's call, while it waits */
-    uint64_t reserved[8];
+    struct file *changes;          /* held by that thread's call, while it waits */
+    const struct session *session; /* that thread's, whose other threads are no news either */
+    int64_t nodes;                 /* ABI_CLUSTER_NODES, as last seen */
+    uint64_t reserved[6];
 };
 
 const char browsers_program[] = "import _browser\n_browser.serve()\n";
@@ -67,6 +70,8 @@ void desktop_note_turn(const struct thread *thread)
 {
     if (web == NULL || !web->program_runs || thread->number == desktop()->observer)
         return;
+    if (thread->session != NULL && thread->session == desktop()->session)
+        return;
     const struct task *task = thread->language_state;
     bool is_news = desktop()->heeds_all || thread->session != NULL ||
                    (task != NULL && (jobs_is_shared(task->process) || task->seat.session != NULL));
@@ -79,6 +84,16 @@ uint32_t browsers_news(void)
     return desktop()->news + (uint32_t)abi_info()->resumed;
 }
 
+static bool awaits_news(void)
+{
+    return web != NULL && web->pause_ns != 0 && web->pause_ns != ABI_NEVER;
+}
+
+int64_t desktop_watched_nodes(void)
+{
+    return awaits_news() ? desktop()->nodes : 0;
+}
+
 uint64_t desktop_poll(uint64_t now_ns)
 {
     if (web == NULL)
@@ -87,6 +102,11 @@ uint64_t desktop_poll(uint64_t now_ns)
     sockets_poll();
     if (desktop()->changes != NULL && (file_ready(desktop()->changes) & POLLIN) != 0) {
         desktop()->changes = NULL;
+        desktop()->news++;
+    }
+    const int64_t nodes = awaits_news() ? abi_call(ABI_CALL_CLUSTER, ABI_CLUSTER_NODES, 0, 0) : 0;
+    if (nodes != 0 && nodes != desktop()->nodes) {
+        desktop()->nodes = nodes;
         desktop()->news++;
     }
     return browsers_poll(now_ns);
@@ -129,6 +149,7 @@ static int64_t receive(uint64_t buffer, uint64_t bytes)
     if (!program_take(&reported, buffer, sizeof reported))
         return -EFAULT;
     desktop()->observer = thread_current()->number;
+    desktop()->session = task_current()->seat.session;
     desktop()->heeds_all = reported.heeds_all != 0;
     uint64_t pause_ns = reported.pause_ms < 0 ? ABI_NEVER : (uint32_t)reported.pause_ms * NS_PER_MS;
     while (!browsers_next(pause_ns, &event)) {

@@ -2,8 +2,8 @@
  *
  * - The port opens once Python and the page are installed. A program that has already bound it
  *   keeps it, and no link is issued until it is free.
- * - IDLE: sessions, their programs and watched files wake the desktop's program. Other programs
- *   wake it only on request. */
+ * - IDLE: other sessions, their programs, watched files and the nodes' states wake the desktop's
+ *   program. Other programs wake it only on request. */
 #ifndef OBJECTS_WORLD_PYTHON_DESKTOP_H
 #define OBJECTS_WORLD_PYTHON_DESKTOP_H
 
@@ -25,6 +25,7 @@ bool desktop_listens(void);
 uint64_t desktop_poll(uint64_t now_ns);
 bool desktop_poll_is_due(void);
 void desktop_note_turn(const struct thread *thread);
+int64_t desktop_watched_nodes(void);
 
 /* One of the requests from LINK to BEGIN. ENOENT: the world has no desktop. */
 int64_t desktop_answer(enum python_request request, uint64_t number, uint64_t buffer,

@@ -81,25 +81,26 @@
     X(CRASHED)    /* the caller has survived the signal `number`, at the place in the text */     \
     X(REMOVED)    /* tree_removed_inodes (objects/linux/files/tree.h) */
 
-#define PYTHON_FACTS(X)                                                          \
-    X(THREAD)  /* the caller's number, as `eidolon session` shows it */          \
-    X(SESSION) /* its session's: that of the session's first thread */           \
-    X(COLUMNS) /* of its session */                                              \
-    X(ROWS)                                                                      \
-    X(HAS_TERMINAL) /* a terminal is attached */                                 \
-    X(TYPED_AHEAD)  /* TYPED would not wait */                                   \
-    X(READS_CLIENT) /* standard input is a client's, not the viewers' */         \
-    X(RESUMED)      /* how often the world has resumed on a node */              \
-    X(EPOCH)        /* the one that holds all that was done until now */         \
-    X(OFF_NS)       /* time during which all nodes were off */                   \
-    X(RESTORED_NS)  /* Unix time of the restore point resumed from; 0: none */   \
-    X(MEMORY)       /* bytes for files and programs, */                          \
-    X(MEMORY_USED)                                                               \
-    X(RESERVE) /* bytes reserved for sessions within their SHARE */              \
-    X(CHARGE)  /* bytes charged to its session */                                \
-    X(SHARE)   /* the charge up to which a session may use RESERVE */            \
-    X(PLANT)   /* the session of this dedicated interpreter; 0: it is not one */ \
-    X(PLANTS)  /* how many such processes there are, or are about to be */
+#define PYTHON_FACTS(X)                                                               \
+    X(THREAD)  /* the caller's number, as `eidolon session` shows it */               \
+    X(SESSION) /* its session's: that of the session's first thread */                \
+    X(COLUMNS) /* of its session */                                                   \
+    X(ROWS)                                                                           \
+    X(HAS_TERMINAL) /* a terminal is attached */                                      \
+    X(TYPED_AHEAD)  /* TYPED would not wait */                                        \
+    X(READS_CLIENT) /* standard input is a client's, not the viewers' */              \
+    X(RESUMED)      /* how often the world has resumed on a node */                   \
+    X(EPOCH)        /* the one that holds all that was done until now */              \
+    X(OFF_NS)       /* time during which all nodes were off */                        \
+    X(RESTORED_NS)  /* Unix time of the restore point resumed from; 0: none */        \
+    X(MEMORY)       /* bytes for files and programs, */                               \
+    X(MEMORY_USED)                                                                    \
+    X(RESERVE)      /* bytes reserved for sessions within their SHARE */              \
+    X(CHARGE)       /* bytes charged to its session */                                \
+    X(SHARE)        /* the charge up to which a session may use RESERVE */            \
+    X(PLANT)        /* the session of this dedicated interpreter; 0: it is not one */ \
+    X(PLANTS)       /* how many such processes there are, or are about to be */       \
+    X(RESUME_CAUSE) /* ABI_CLUSTER_RESUME */
 
 #define PYTHON_AS_REQUEST(name) PYTHON_##name,
 #define PYTHON_AS_FACT(name) PYTHON_FACT_##name,

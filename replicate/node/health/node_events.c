@@ -7,10 +7,12 @@
 #include <stdio.h>
 
 #include "consensus/group_roster.h"
+#include "include/abi/cluster.h"
 #include "include/event.h"
 #include "include/release.h"
 #include "replicate/node/clock/node_time.h"
 #include "replicate/node/node_internal.h"
+#include "replicate/world/world_cluster.h"
 
 enum { SECOND = 1000000000, MS = 1000000 };
 
@@ -66,19 +68,28 @@ void node_events_resumed(struct node *node)
     bool silence = facts.detections != events->detections;
     events->leader = self;
     events->detections = facts.detections;
+    const uint64_t leaderless_ns =
+        events->leaderless_since_ns != 0 ? node_now_ns(node) - events->leaderless_since_ns : 0;
+    events->leaderless_since_ns = 0;
     if (from == 0) {
         node_event(node, LOG_INFO, EVENT_WORLD, "the world runs on node %u", self);
+        world_cluster_note_resume(node->world, ABI_CAUSE_START, 0);
+        return;
     }
-    if (from == 0 || from == self) {
+    if (from == self) {
+        world_cluster_note_resume(node->world, ABI_CAUSE_OTHER, leaderless_ns / MS);
         return;
     }
     if (!silence) { /* the old leader logs more, but its machine may be gone */
+        world_cluster_note_resume(node->world, ABI_CAUSE_HANDOVER, 0);
         node_event(node, LOG_INFO, EVENT_MOVE, "node %u runs the world, which node %u handed over",
                    self, from);
         return;
     }
     uint64_t waited_ns = before.heard_ns != 0 ? node_now_ns(node) - before.heard_ns : 0;
     waited_ns = waited_ns > facts.detection_ns ? waited_ns : facts.detection_ns;
+    waited_ns = waited_ns > leaderless_ns ? waited_ns : leaderless_ns; /* `from` may be back */
+    world_cluster_note_resume(node->world, ABI_CAUSE_FAILOVER, waited_ns / MS);
     events->takeovers++;
     events->takeover_from = from;
     events->takeover_waited_ms = waited_ns / MS;
@@ -243,6 +254,9 @@ void node_events_tick(struct node *node)
     if (leader != 0 && leader != node->boot->node_number) {
         events->leader = leader;
         events->detections = facts.detections;
+        events->leaderless_since_ns = 0;
+    } else if (leader == 0 && events->leaderless_since_ns == 0) {
+        events->leaderless_since_ns = now_ns;
     }
     look_at_peers(node, &facts);
     look_at_majority(node, &facts);

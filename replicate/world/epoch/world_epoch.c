@@ -354,6 +354,7 @@ void world_tick(struct world *world)
     }
     if (world->record.life == WORLD_LIFE_RUNNING && !world->paused) {
         world_deliver_frames(world);
+        world_cluster_review(world);
     }
     epoch_size_review(world, world_machine_ns(world));
     world_outage_update(world, world_outage_is_limited(world) && is_up_to_date(world));

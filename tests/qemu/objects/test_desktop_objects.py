@@ -45,6 +45,7 @@ class DesktopObjects(lab.TestCase):
         page.type("2")
         page.type("Enter")
         page.wait(SHOWS, "count", "2")
+        page.hide()
 
         def is_idle():  # `status` would wake the world
             before = counters(cluster, 1)["world_freezes"]

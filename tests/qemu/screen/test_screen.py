@@ -216,6 +216,7 @@ class Session(Scenario, TestCase):
     def test_an_idle_session_makes_no_epoch(self):
         page = self.editor("idle.txt")
         page.line("idle")
+        page.hide()
 
         def epochs():  # `status` would wake the world
             return [counters(self.cluster, node)["world_freezes"] for node in self.cluster.nodes]

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "include/abi/backlog.h"
+#include "include/abi/cluster.h"
 #include "include/abi/rings.h"
 #include "replicate/limits.h"
 #include "replicate/world/world_internal.h"
@@ -644,6 +645,45 @@ static void wait_and_settle(struct side *host)
     side_settle(host);
 }
 
+static void describe_another_node(void *context, struct abi_status *out)
+{
+    (void)context;
+    *out = (struct abi_status){.node = 1, .node_count = 1, .nodes = {{.number = 2, .up = 1}}};
+}
+
+static void test_world_that_asked_is_woken_by_a_change_of_a_node_without_an_epoch(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    const uint64_t before = ask_kernel(host, ABI_CALL_CLUSTER);
+    wait_and_settle(host);
+    const uint64_t epoch = side_facts(host).epoch;
+    sides_pass(sides, 1000);
+    side_settle(host);
+    assert_false(world_runnable(host->world));
+    host->world->ops.describe = describe_another_node;
+    sides_pass(sides, 1000);
+    side_settle(host);
+    assert_true(world_runnable(host->world));
+    assert_int_not_equal(ask_kernel(host, ABI_CALL_CLUSTER), before);
+    assert_int_equal(side_facts(host).epoch, epoch);
+}
+
+static void test_world_learns_the_cause_of_its_last_resume_only(void **state)
+{
+    struct sides *sides = *state;
+    struct world *world = sides->side[0].world;
+    sides_born(sides);
+    world_cluster_note_resume(world, ABI_CAUSE_FAILOVER, 140);
+    assert_int_equal(world_cluster_call(world, ABI_CLUSTER_RESUME),
+                     ABI_CAUSE_FAILOVER + 140 * ABI_CAUSES);
+    world_step_down(world);
+    world_host(world);
+    assert_int_equal(world_cluster_call(world, ABI_CLUSTER_RESUME), ABI_CAUSE_OTHER);
+    assert_int_equal((int64_t)world_cluster_call(world, 2), -ABI_EINVAL);
+}
+
 /* Full frames of the byte 7 arrive. The world consumes the first ones, and answers. */
 static void receive_frames(struct side *host, uint32_t count, uint32_t consumed)
 {
@@ -885,6 +925,8 @@ int main(void)
         TEST(test_world_commit_call_names_the_epoch_that_covers_it),
         TEST(test_world_backlog_counts_faults_and_follows_an_epoch_to_its_commit),
         TEST(test_world_delta_size_grows_by_the_bytes_that_changed),
+        TEST(test_world_that_asked_is_woken_by_a_change_of_a_node_without_an_epoch),
+        TEST(test_world_learns_the_cause_of_its_last_resume_only),
         TEST(test_world_log_line_waits_for_the_age_of_its_epoch),
         TEST(test_world_many_log_lines_end_the_epoch),
         TEST(test_world_that_fills_zero_pages_in_order_does_not_fault),

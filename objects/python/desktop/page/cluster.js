@@ -29,9 +29,10 @@ export const cluster = {
       picture.replaceChildren(mark(nodes, 120));
       list.replaceChildren(...nodes.map(nodeRow));
       story.replaceChildren(h('h3', {}, 'Events'), ...events.map((event) => {
-        const [title] = eventText(event, event.asked ? [] : [{ node: event.from, up: false }]);
-        return h('div.event', {}, h('time', {}, clockText(event.at)), h('span', {}, event.asked || event.back ? title : `Node ${event.from} failed; node ${event.to} took over.`),
-          h('b', { title: 'How long the world paused' }, pauseOf(event) === null ? '' : secondsText(pauseOf(event))));
+        const isFailover = event.from !== event.to && !(event.asked || event.back || event.start);
+        return h('div.event', {}, h('time', {}, (event.late ? 'before ' : '') + clockText(event.at)),
+          h('span', {}, isFailover ? `Node ${event.from} failed; node ${event.to} took over.` : eventText(event, nodes)[0]),
+          h('b', { title: event.ms ? 'How long the world paused' : 'How long a browser had no answer' }, pauseOf(event) === null ? '' : secondsText(pauseOf(event))));
       }), events.length ? '' : h('p', {}, 'No failover so far.'));
       const host = nodes.find((node) => node.host), down = nodes.find((node) => !node.up);
       hint.replaceChildren(...(down ? [`To restart node ${down.node}:`, commandLine(command('node start', down.node))]

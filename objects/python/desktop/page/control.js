@@ -7,10 +7,10 @@
 import { run } from './actions.js';
 import { Chart } from './chart.js';
 import { button, clockText, h, icon, shape } from './dom.js';
-import { valueOf } from './inspector.js';
 import { ask } from './link.js';
 import { attempt, notice } from './notice.js';
-import { watch } from './store.js';
+import { markAge, watch } from './store.js';
+import { numberJson } from './values.js';
 import { openWindow } from './windows.js';
 
 const STATES = { runs: 'running', former: 'running its previous version', safe: 'safe values', stopped: 'stopped' };
@@ -63,7 +63,7 @@ function valueForm(place, tables, value, writable, end) {
     const where = tables ? { ...place, table: select.value, at: Number(at.value) } : place;
     let to;
     try {
-      to = BITS.includes(where.table) ? bitOf(input.value) : valueOf('number', input.value);
+      to = BITS.includes(where.table) ? bitOf(input.value) : Number(numberJson(input.value));
     } catch (error) {
       notice(error.message, { wrong: true });
       return;
@@ -103,6 +103,11 @@ const rows = {
       last.textContent = `Last error: ${text.trim().split('\n').at(-1)}`;
       all.textContent = text.trim();
     } };
+  },
+
+  silent() {
+    const element = h('p.told');
+    return { element, show([session, , since]) { markAge(element, since).textContent = `${session} does not answer. Its values are`; } };
   },
 
   image() {
@@ -247,7 +252,7 @@ class Control {
     const forced = of('value').filter(({ thing }) => thing[6]).map(({ thing }) => `${thing[3]} ${thing[4]}`);
     this.forced.textContent = `Forced: ${forced.slice(0, 5).join(', ')}${forced.length > 5 ? ` and ${forced.length - 5} more` : ''}`;
     this.forced.hidden = !forced.length;
-    this.lists.alarm.show(of('alarm').sort((a, b) => b.thing[4] - a.thing[4]));
+    this.lists.alarm.show([...of('silent'), ...of('alarm').sort((a, b) => b.thing[4] - a.thing[4])]);
     this.lists.trend.show(of('trend'));
     this.lists.rest.show(inOrder([...sessions, ...things.filter(({ thing }) => LISTED.includes(thing[1]))]));
     this.empty.hidden = things.length > 0;

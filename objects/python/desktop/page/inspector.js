@@ -5,26 +5,14 @@ import { button, h } from './dom.js';
 import { ask } from './link.js';
 import { attempt, notice } from './notice.js';
 import { describe } from './thumbnails.js';
-import { watch } from './store.js';
+import { markAge, watch } from './store.js';
+import { argumentsJson, numberJson, valueJson } from './values.js';
 import { openWindow } from './windows.js';
 
 const KINDS_WITHIN = ['folder', 'list', 'dict', 'set', 'object', 'code'];
 const LINES_MAX = 400; // more would only be scrolled past
 
-/* What somebody typed for a value of that kind; a text is always good as it is. */
-export function valueOf(kind, text) {
-  if (kind === 'text' || kind === 'program') return text;
-  const trimmed = text.trim(), value = Number(trimmed.replace(',', '.'));
-  if (kind === 'number') {
-    if (trimmed === '' || !Number.isFinite(value)) throw new Error(`\u201c${trimmed}\u201d is not a number.`);
-    return value;
-  }
-  try {
-    return JSON.parse(trimmed);
-  } catch {
-    return text;
-  }
-}
+const JSON_OF = { number: numberJson, text: JSON.stringify, program: JSON.stringify };
 
 function field(path, item, className = 'field') {
   const [kind, line] = item;
@@ -48,21 +36,18 @@ function field(path, item, className = 'field') {
       input.show(latest);
       return;
     }
-    let value;
-    try {
-      value = valueOf(kind, text);
-    } catch (error) {
-      notice(`${error.message} It is still ${latest}.`, { wrong: true });
-      input.value = shown = latest;
-      return;
-    }
     shown = text;
-    const done = await attempt(ask('set', { path, value }).then(() => true));
-    if (!done && input.value === text) input.value = shown = latest;
+    try {
+      await ask('set', { path }, { value: (JSON_OF[kind] ?? valueJson)(text) });
+    } catch (error) {
+      notice(error.lost ? error.message : `${error.message.replace(/\.?$/, '.')} It is still ${latest}.`, { wrong: true });
+      if (input.value === text) input.value = shown = latest;
+    }
   };
   input.nudge = (by) => {
-    const value = Number((Number(input.value) + by).toPrecision(15));
-    if (Number.isFinite(value)) input.value = String(value);
+    const text = input.value.trim(), value = Number((Number(text) + by).toPrecision(15));
+    if (/^-?\d+$/.test(text)) input.value = String(BigInt(text) + BigInt(by));
+    else if (Number.isFinite(value)) input.value = String(value);
     keep();
   };
   input.onkeydown = (event) => {
@@ -97,6 +82,7 @@ class Inspector {
       this.shownKind = kind;
       this.head.replaceChildren(...this.headOf(thing.head));
     }
+    markAge(this.head, thing.head[4]);
     this.showRows(thing.items);
     const hidden = KINDS_WITHIN.includes(kind) ? Math.max(thing.head[2], thing.items.size) - Math.min(thing.items.size, LINES_MAX) : 0;
     this.list.dataset.hidden = hidden > 0 ? `and ${hidden} more, not shown` : '';
@@ -113,7 +99,7 @@ class Inspector {
     if (kind === 'truth') return [h('div.amount', {}, field(path, item))];
     const parts = [h('div.what', {}, describe(item))];
     if (kind === 'object' && line) parts.push(h('div.line', {}, line));
-    if (kind === 'code') parts.push(this.caller(path));
+    if (kind === 'code') parts.push(this.caller(path, type));
     if (kind === 'text' || kind === 'program') parts.push(button('Open', 'note', () => actions.openThing(path, kind)));
     if (kind === 'bytes') parts.push(button('Download', 'save', () => actions.takeOut(path, kind)));
     return parts;
@@ -130,10 +116,10 @@ class Inspector {
       const item = items.get(name), old = this.rows.get(name);
       if (old?.item === item) continue;
       if (old?.contains(document.activeElement)) {
-        old.querySelector('input.field')?.show(item[1]);
+        markAge(old, item[4]).querySelector('input.field')?.show(item[1]);
         continue;
       }
-      const row = this.row(name, item);
+      const row = markAge(this.row(name, item), item[4]);
       row.item = item;
       if (old) old.replaceWith(row);
       else this.list.append(row);
@@ -145,35 +131,28 @@ class Inspector {
     const path = [...this.path, name], [kind, line] = item;
     const inside = KINDS_WITHIN.includes(kind);
     const open = () => (inside ? openWindow(kind === 'folder' ? 'folder' : 'inspector', { path }) : actions.openThing(path, kind));
-    const value = kind === 'code' ? this.caller(path) : inside || kind === 'bytes' || kind === 'program' || (kind === 'text' && line.includes('\n')) || line.endsWith('\u2026')
+    const value = kind === 'code' ? this.caller(path, item[3]) : inside || kind === 'bytes' || kind === 'program' || (kind === 'text' && line.includes('\n')) || line.endsWith('\u2026')
       ? h('button.within', { type: 'button', onclick: open }, h('span', {}, describe(item)), h('small', {}, line)) : field(path, item);
     return h('div.row.of-' + kind, {}, h('span.key', { title: String(name) }, String(name)), value,
       kind === 'number' ? button('', 'plot', () => openWindow('plot', { path }), { title: 'Plot', ariaLabel: `Plot ${name}` }) : null);
   }
 
-  /* Arguments as JSON or plain words, between commas. */
-  caller(path) {
-    const input = h('input.arguments', { placeholder: 'arguments', spellcheck: false, ariaLabel: 'Arguments, separated by commas' });
+  /* Arguments as JSON or plain words, between commas. `parameters` is empty if they are unknown. */
+  caller(path, parameters) {
+    const input = h('input.arguments', { placeholder: 'arguments', spellcheck: false, ariaLabel: 'Arguments, separated by commas', hidden: parameters === '()' });
     const answer = h('output');
     const call = async () => {
-      let values;
-      try {
-        values = JSON.parse(`[${input.value}]`);
-      } catch {
-        values = input.value.split(',').map((word) => valueOf('any', word.trim()));
-      }
-      answer.textContent = 'runs\u2026';
+      answer.textContent = 'running\u2026';
       answer.className = '';
       try {
-        const value = await ask('call', { path, arguments: values });
-        answer.textContent = value === null ? 'done' : String(typeof value === 'object' ? JSON.stringify(value) : value);
+        answer.textContent = await ask('call', { path }, { arguments: argumentsJson(input.value) }) ?? 'done';
       } catch (refusal) {
         answer.textContent = refusal.message;
         answer.className = 'wrong';
       }
     };
     input.onkeydown = (event) => { if (event.key === 'Enter') call(); };
-    return h('div.caller', {}, button('Call', 'run', call), input, answer);
+    return h('div.caller', {}, h('code.parameters', { hidden: input.hidden }, parameters), button('Call', 'run', call), input, answer);
   }
 
   focus() {

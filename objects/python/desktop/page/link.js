@@ -1,13 +1,13 @@
 /* The one WebSocket to the world: requests with their answers, and what is pushed.
  *
  * It outlives the machine behind it. Where it does end (a laptop slept, the cluster was stopped) it is
- * opened again, and those who listen for 'open' ask anew for what they show. Nothing is sent while
- * nobody does anything. */
+ * opened again, and those who listen for 'open' ask anew for what they show. An idle page sends
+ * only heartbeats. */
 
 import { openSocket } from './access.js';
+import { Pulse } from './pulse.js';
 
 const RETRY_MS = [0, 250, 500, 1000, 2000, 4000];
-const SLOW_MS = 400;
 export const FRAME_BYTES_MAX = 32768;
 const CODE_STRANGER = 4401, CODE_FULL = 1013;
 
@@ -18,15 +18,14 @@ function lost(sentence) {
   return Object.assign(new Refusal(sentence), { lost: true });
 }
 
-const listeners = { open: [], state: [], push: [] };
+const listeners = { open: [], state: [], push: [], silence: [] };
 const asked = new Map();
 const encoder = new TextEncoder();
-let socket = null, tries = 0, timer = 0, next = 1, slowTimer = 0;
+let socket = null, tries = 0, timer = 0, next = 1;
 
-/* 'new', 'open', 'slow': an answer is late, 'away', 'stranger': this browser may not enter, 'full' */
+/* 'new', 'open', 'away', 'stranger': this browser may not enter, 'full' */
 export let state = 'new';
-/* For how long the last late answer was waited for, and when it came. */
-export const lateness = { ms: 0, at: 0 };
+export const pulse = new Pulse(() => ask('beat').catch(() => {}), () => emit('silence'));
 
 /* What the world has said of itself: the answer to `hello`. */
 export const world = {};
@@ -48,30 +47,22 @@ function turn(to) {
   }
 }
 
-/* Is an answer late? The page says so, as the world may be on its way to another node. */
-function watchLateness() {
-  clearTimeout(slowTimer);
-  const oldest = asked.values().next().value;
-  if (!oldest || state !== 'open') return;
-  slowTimer = setTimeout(() => turn('slow'), Math.max(0, oldest.at + SLOW_MS - performance.now()));
-}
-
-export function ask(op, fields = {}) {
+/* `exact`: further fields, whose values are JSON text already. */
+export function ask(op, fields = {}, exact = {}) {
   return new Promise((resolve, reject) => {
     if (!socket || socket.readyState !== WebSocket.OPEN) {
       reject(lost('The world cannot be reached now. Try again when it is back.'));
       return;
     }
-    const id = next++, text = JSON.stringify({ id, op, ...fields });
+    const id = next++, rest = Object.entries(exact).map(([name, json]) => `,"${name}":${json}`);
+    const text = `${JSON.stringify({ id, op, ...fields }).slice(0, -1)}${rest.join('')}}`;
     if (text.length > FRAME_BYTES_MAX / 3 && encoder.encode(text).length > FRAME_BYTES_MAX) {
       reject(new Refusal('The request is too large.'));
       return;
     }
-    // What takes long by its nature, such as a method that waits, says nothing about the world.
-    const patient = op === 'call' || op === 'node';
-    asked.set(id, { resolve, reject, at: patient ? Infinity : performance.now() });
+    asked.set(id, { resolve, reject });
     socket.send(text);
-    watchLateness();
+    pulse.expect();
   });
 }
 
@@ -79,17 +70,14 @@ function answered(message) {
   const request = asked.get(message.id);
   if (!request) return;
   asked.delete(message.id);
-  const ms = performance.now() - request.at;
-  if (ms > 50) Object.assign(lateness, { ms, at: Date.now() });
-  if (state === 'slow') turn('open');
-  watchLateness();
   if ('error' in message) request.reject(new Refusal(message.error));
   else request.resolve(message.value);
 }
 
 function ended(event) {
   socket = null;
-  clearTimeout(slowTimer);
+  if (event.code === CODE_STRANGER || event.code === CODE_FULL) pulse.pause();
+  else pulse.expect();
   const unanswered = [...asked.values()];
   asked.clear();
   if (event.code === CODE_STRANGER) turn('stranger');
@@ -104,6 +92,7 @@ function ended(event) {
 export function connect() {
   clearTimeout(timer);
   if (socket || state === 'stranger') return;
+  if (state === 'new') pulse.heard();
   socket = openSocket('/ws');
   socket.onopen = () => {
     // 'open' only now: a server that does not want us says so after this.
@@ -113,6 +102,7 @@ export function connect() {
   };
   socket.onmessage = (event) => {
     const message = JSON.parse(event.data);
+    pulse.heard();
     if ('id' in message) answered(message);
     else emit('push', message);
   };

@@ -3,7 +3,7 @@
 
 import { Chart } from './chart.js';
 import { h } from './dom.js';
-import { watch } from './store.js';
+import { markAge, watch } from './store.js';
 
 class Plot {
   constructor(window, body) {
@@ -15,6 +15,7 @@ class Plot {
       watch(window.value.path, (thing) => {
         this.value.textContent = thing.head[0] === 'gone' ? 'This number was moved or deleted.' : thing.head[1];
         this.value.classList.toggle('wrong', thing.head[0] === 'gone');
+        markAge(this.value, thing.head[4]);
       }),
       watch('@plot/' + window.name, (thing) => {
         const points = [...thing.items.entries()].sort((a, b) => a[0] - b[0]).map(([, point]) => point);

@@ -7,6 +7,7 @@
 import { openSocket } from './access.js';
 import { command } from './command.js';
 import { button, h } from './dom.js';
+import { Pulse } from './pulse.js';
 import { Clipboard } from './screen_clipboard.js';
 import { Keyboard } from './screen_keyboard.js';
 
@@ -41,8 +42,9 @@ function loadLibrary() {
 
 /* What is sent in one task leaves as one message, so that no failover falls between the press and
  * the release of a key. */
-function openScreen(user) {
+function openScreen(user, pulse) {
   const socket = openSocket('/screen', { user });
+  for (const event of ['open', 'message']) socket.addEventListener(event, () => pulse?.heard());
   const send = socket.send.bind(socket), pieces = [];
   const flush = () => {
     const message = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
@@ -52,14 +54,18 @@ function openScreen(user) {
       at += piece.length;
     }
     if (socket.readyState === WebSocket.OPEN) send(message);
+    pulse?.expect();
   };
+  socket.beat = () => { if (socket.readyState === WebSocket.OPEN) send(new Uint8Array()); };
   socket.send = (data) => { if (pieces.push(data.slice()) === 1) queueMicrotask(flush); };
   return socket;
 }
 
 export class Screen {
-  constructor(user, body, tools) {
+  /* `isAlone`: no desktop around it notices that the world does not answer. */
+  constructor(user, body, tools, isAlone = false) {
     this.user = user;
+    if (isAlone) this.pulse = new Pulse(() => this.socket?.beat());
     this.tries = 0;
     this.usedAt = -Infinity;
     this.view = h('div.view');
@@ -114,13 +120,14 @@ export class Screen {
   }
 
   async connect() {
+    if (this.element.dataset.state === 'connecting') this.pulse?.heard();
     const library = await loadLibrary().catch(() => null);
     if (this.closed) return;
     if (!library) {
       this.ended({});
       return;
     }
-    const socket = openScreen(this.user);
+    const socket = this.socket = openScreen(this.user, this.pulse);
     socket.addEventListener('close', (event) => this.ended(event));
     this.rfb = new library.RFB(this.view, socket, { shared: true });
     Object.assign(this.rfb, {
@@ -157,7 +164,9 @@ export class Screen {
       this.show('away', 'Reconnecting\u2026', h('p', {}, 'Your windows stay as you left them.'));
       const pause = RETRY_MS[Math.min(this.tries++, RETRY_MS.length - 1)];
       this.retryTimer = setTimeout(() => this.connect(), pause);
+      return;
     }
+    this.pulse?.pause();
   }
 
   /* A window that is hidden has no size, and must not give that to the screen. */

@@ -10,4 +10,4 @@ const body = h('main'), tools = h('div.screen-tools');
 beginCommand();
 document.title = user ? `${user} \u2013 Eidolon` : 'Eidolon';
 document.body.append(body, tools);
-redeemLink().then(() => new Screen(user, body, tools).focus());
+redeemLink().then(() => new Screen(user, body, tools, true).focus());

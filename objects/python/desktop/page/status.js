@@ -3,12 +3,11 @@
  * Its symbol has a dot for each node; the leader's is filled. */
 
 import { button, dayText, h, secondsText, shape } from './dom.js';
-import { ask, lateness, on, state } from './link.js';
+import { ask, on, pulse, state } from './link.js';
 import { watch } from './store.js';
 import { openWindow } from './windows.js';
 
 const RECENT_MS = 20000, SHOWN_MS = 15000;
-const ANSWER_MS = 300; // in which what was asked before the change is answered
 
 /* Points on a circle, the first one above. */
 export function points(count, radius, centre) {
@@ -29,15 +28,16 @@ export function mark(nodes, size = 20) {
 
 export const nodesOf = (thing) => [...thing.items.values()].filter((item) => item && item.node);
 
-/* For how long the world stood still, as it says itself or as browsers waited; null: nobody knows. */
+/* For how long the world paused, as its leader knows or as browsers had no answer; null: unknown. */
 export const pauseOf = (event) => event.ms ?? (event.waited || null);
 
 /* What a change of the node was, in two sentences. */
 export function eventText(event, nodes) {
   const pause = pauseOf(event), after = pause === null ? '' : ` after ${secondsText(pause)}`;
   if (event.back) return ['The world was rewound.', `Its state is that of ${dayText(event.back)}.`];
-  if (event.asked) return [`The world moved to node ${event.to}.`, `It resumed there${after}.`];
-  if (event.from === event.to) return ['The cluster was restarted.', 'The world resumed.'];
+  if (event.asked) return [`The world moved to node ${event.to}.`, `Node ${event.from} handed it over.`];
+  if (event.start) return ['The cluster was stopped and started.', `The world resumed${after}.`];
+  if (event.from === event.to) return ['The world was interrupted.', `It resumed on node ${event.to}${after}.`];
   const old = nodes.find((node) => node.node === event.from);
   const what = old && !old.up ? `Node ${event.from} died.` : `Node ${event.from} stopped responding.`;
   return [what, `Node ${event.to} took over${after}.`];
@@ -45,14 +45,13 @@ export function eventText(event, nodes) {
 
 const TROUBLE = {
   new: ['Connecting', ''],
-  slow: ['Waiting for the world', 'A failover may be in progress. Your input is not lost.'],
   away: ['Disconnected', 'This page reconnects automatically. Programs do not depend on it.'],
   full: ['Too many browsers', 'This page connects as soon as another one is closed.'],
 };
 
-/* This page asked for something when the node changed: then it knows how long that took. */
-function reportWait(event) {
-  if (Date.now() - lateness.at < ANSWER_MS + 1000) ask('waited', { at: event.at, ms: Math.round(lateness.ms) }).catch(() => {});
+/* No node knows for how long all were off. A page that has just had no answer does. */
+function reportWait({ at, ms, asked }) {
+  if (ms === null && !asked && Date.now() - pulse.last?.at < RECENT_MS) ask('waited', { at, ms: pulse.last.ms }).catch(() => {});
 }
 
 export function corner() {
@@ -71,8 +70,9 @@ export function corner() {
   };
 
   const showState = () => {
-    const trouble = TROUBLE[state], host = nodes.find((node) => node.host), down = nodes.filter((node) => !node.up);
-    element.dataset.state = trouble ? state : down.length ? 'degraded' : 'well';
+    const trouble = pulse.text ? [pulse.text, 'The cluster may be stopped, out of reach, or without a quorum.'] : TROUBLE[state];
+    const host = nodes.find((node) => node.host), down = nodes.filter((node) => !node.up);
+    element.dataset.state = pulse.text ? 'away' : trouble ? state : down.length ? 'degraded' : 'well';
     label.replaceChildren(trouble ? trouble[0] : host ? `Node ${host.node}` : 'The world',
       h('span.wide', {}, !trouble && down.length ? `, ${down.length} of ${nodes.length} down` : ''));
     chip.title = trouble ? trouble[1] : 'Cluster';
@@ -84,7 +84,7 @@ export function corner() {
     showState();
     const events = thing.items.get('events') || [], event = events.at(-1);
     // After a reload only what has just happened is news.
-    const isNews = event && event.at > last && (last || Date.now() - event.at < RECENT_MS);
+    const isNews = event && event.at > last && (last || (Date.now() - event.at < RECENT_MS && (!event.late || event.back)));
     // What this page holds of texts and terminals is of a present that is no more.
     if (last && events.some((one) => one.back && one.at > last)) location.reload();
     if (isNews || (event && event.at === told && !story.hidden)) {
@@ -92,10 +92,11 @@ export function corner() {
       const [what, then] = eventText(event, nodes);
       announce(what, event.back ? then : `${then} Nothing was lost.`);
     }
-    if (isNews) setTimeout(() => reportWait(event), ANSWER_MS);
+    if (isNews) reportWait(event);
     last = event ? event.at : message.all ? 1 : last;
   });
   on('state', showState);
+  on('silence', showState);
   showState();
   return element;
 }

@@ -1,9 +1,11 @@
 /* What this page watches of the world, as it was pushed. A thing has a `head`, [kind, line, size,
- * type], and `items`, a Map of names to the same. Several may watch one thing. */
+ * type, since], and `items`, a Map of names to the same. Several may watch one thing. */
 
 import { ask, on } from './link.js';
 
+const OLD_MS = 2000;
 const watched = new Map();
+let skewMs = 0, ageTimer = 0; // this computer's clock less the world's
 const keyOf = (path) => JSON.stringify(path);
 
 /* Calls `listener(thing, message)` whenever the thing has changed, and at once if it is known.
@@ -34,11 +36,29 @@ function begin(thing) {
   });
 }
 
+function showAges() {
+  const marked = document.querySelectorAll('[data-since]');
+  for (const element of marked) {
+    const ms = Date.now() - skewMs - element.dataset.since;
+    element.dataset.age = ms < OLD_MS ? '' : `${Math.floor(ms / 1000)} s old`;
+  }
+  ageTimer = marked.length && setTimeout(showAges, 250);
+}
+
+/* `since`: from when the element's value is out of date, by the world's clock; or undefined. */
+export function markAge(element, since) {
+  if (since) element.dataset.since = since;
+  else for (const name of ['since', 'age']) delete element.dataset[name];
+  if (since) ageTimer ||= setTimeout(showAges);
+  return element;
+}
+
 on('open', () => { for (const thing of watched.values()) begin(thing); });
 
 on('push', (message) => {
   const thing = watched.get(keyOf(message.path));
   if (!thing) return;
+  skewMs = Date.now() - message.now;
   if (message.all) thing.items = new Map();
   thing.head = message.head;
   thing.rev = message.rev;

@@ -3,7 +3,7 @@
 import { openSocket } from './access.js';
 import { h } from './dom.js';
 import { colour, library } from './library.js';
-import { on, state } from './link.js';
+import { ask, on, state, world } from './link.js';
 
 const encoder = new TextEncoder();
 const RETRY_MS = 1000;
@@ -70,8 +70,16 @@ class SessionTerminal {
     else if (typeof data !== 'string' && this.waiting.length < KEYS_MAX) this.waiting.push(data);
   }
 
-  connect() {
+  /* Attaching to a session that has ended starts a Python prompt, so a shell is started first. */
+  async connect() {
     clearTimeout(this.timer);
+    if (this.isStarting) return;
+    if (world.system && /^shell(-\d+)?$/.test(this.session)) {
+      this.isStarting = true;
+      const refusal = await ask('revive', { session: this.session }).catch((error) => error);
+      this.isStarting = false;
+      if (this.closed || refusal?.lost) return;
+    }
     const { cols, rows } = this.terminal;
     const socket = openSocket('/terminal', { session: this.session, columns: cols, rows });
     this.socket = socket;

@@ -1,6 +1,7 @@
 /* Thumbnails: an icon shows a preview of its object, not a symbol for its type. */
 
 import { bytesText, h, icon } from './dom.js';
+import { markAge } from './store.js';
 
 const count = (size, one, many) => (size === 1 ? '1 ' + one : size + ' ' + many);
 
@@ -56,5 +57,5 @@ function face([kind, line, size, type], running) {
 }
 
 export function thumbnail(item, running = false) {
-  return h(`div.plate.is-${item[0]}${running ? '.running' : ''}`, { ariaHidden: 'true' }, face(item, running));
+  return markAge(h(`div.plate.is-${item[0]}${running ? '.running' : ''}`, { ariaHidden: 'true' }, face(item, running)), item[4]);
 }
