@@ -42,7 +42,7 @@ class SystemPageTest(with_python.PythonTest):
 
     def test_a_note_is_a_file_and_what_a_program_adds_to_it_appears(self):
         self.page.click(".first", "note")
-        self.page.find(".CodeMirror")
+        self.page.find(".cm-editor")
         self.page.type("milk")
         wait(lambda: self.shell("cat note.txt") == "milk", "the note")
         self.shell("printf ', eggs' >> note.txt; mkdir made")
@@ -76,6 +76,19 @@ class SystemPageTest(with_python.PythonTest):
         self.page.find("tr.is-shell", "sleep 1000")
         self.page.click("tr.is-program:last-child .button", "End")
         self.page.wait(SAYS, "Terminated")
+
+    def test_a_shell_that_has_exited_starts_again_as_a_shell(self):
+        self.choose("Shell")
+        self.page.wait(SAYS, "# ")
+        self.page.type("exit")
+        self.page.type("Enter")
+        self.page.wait(SAYS, "This session has ended")
+        self.page.type("Enter")
+        self.page.wait("!document.querySelector('.body.cut')")
+        self.page.type("echo $((6 * 7))th")
+        self.page.type("Enter")
+        self.page.wait(SAYS, "42th")
+        self.value("__import__('eidolon').stop('shell')")
 
     def test_the_systems_folders_are_shown_when_asked_for(self):
         self.assertEqual(self.page.js("return document.querySelectorAll('.thing').length"), 0)
