@@ -303,6 +303,7 @@ static void tick_running(struct group *group)
         return;
     }
     group_note_recovery(group);
+    group_note_current(group);
     group_checkpoint_tick(group);
     membership_tick(group);
     call_wanted_snapshots(group);
@@ -405,6 +406,11 @@ static bool leader_heard(const struct group *group)
     return group->library_open && group->leader_heard_ns != 0 && group_now_ns(group) - group->leader_heard_ns <= hearing_window_ns(group);
 }
 
+bool group_has_majority(const struct group *group)
+{
+    return group_is_leader(group) ? group_majority_heard(group, 0) : leader_heard(group);
+}
+
 void group_facts(const struct group *group, struct group_facts *out)
 {
     memset(out, 0, sizeof *out);
@@ -447,7 +453,7 @@ void group_facts(const struct group *group, struct group_facts *out)
     const char *address = NULL;
     raft_leader(raft, &leader, &address);
     out->leader_id = leader;
-    out->majority = group_is_leader(group) ? group_majority_heard(group, 0) : leader_heard(group);
+    out->majority = group_has_majority(group);
 }
 
 bool group_disk_failed(const struct group *group)

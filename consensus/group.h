@@ -222,6 +222,9 @@ struct group_facts {
 void group_facts(const struct group *group, struct group_facts *out);
 /* That fact alone, for each round of the loop. */
 bool group_disk_failed(const struct group *group);
+/* Has this node applied every commit from before some time? That is at most `age_ns` + `margin_ns`
+ * ago. The margin allows for a leader that does not know yet that it is deposed. */
+bool group_is_current(const struct group *group, uint64_t *age_ns, uint64_t *margin_ns);
 struct group_member_facts {
     uint64_t raft_id;         /* 0: no id of this node number is in the configuration */
     uint32_t role;            /* enum disk_role */

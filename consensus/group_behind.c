@@ -1,6 +1,6 @@
 /* Replication lag: the age of the first entry that a node lacks. Age counts from the entry's
  * arrival at the reporting node, or from that node's start if it read the entry from disk. So the
- * result is a lower bound. */
+ * result is a lower bound, except that of group_is_current. */
 #include "consensus/group_internal.h"
 
 static uint64_t came_ns(const struct group *group, uint64_t index)
@@ -19,6 +19,53 @@ uint64_t group_unwritten_ns(const struct group *group)
 {
     uint64_t next = log_persisted(group->log) + 1;
     return next <= log_last_index(group->log) ? group_now_ns(group) - came_ns(group, next) : 0;
+}
+
+/* -- an upper bound -- */
+
+/* A leader that hears no majority resigns within two election timeouts. */
+static uint64_t deposed_ns(const struct group *group)
+{
+    return 2 * 1000000ull * group->config.boot->election_timeout_ms;
+}
+
+/* Before that, a leader's commit index may be lower than its predecessor's. */
+static bool has_applied_term(const struct group *group)
+{
+    return log_term_of(group->log, group->applied_index) == vote_term(group->vote);
+}
+
+/* After a stall, what this node hears may have waited for it, or come from a leader that has
+ * stalled too. So it must have heard a majority for longer than a deposed leader lasts. */
+void group_note_current(struct group *group)
+{
+    const uint64_t now_ns = group_now_ns(group);
+    if (now_ns - group->current.looked_ns > deposed_ns(group) / 2 || !group->library_open ||
+        !group_has_majority(group)) {
+        group->current.steady_ns = now_ns;
+    }
+    group->current.looked_ns = now_ns;
+    if (group->current.awaited_ns == 0 && now_ns - group->current.steady_ns > deposed_ns(group) &&
+        has_applied_term(group)) {
+        const bool leads = group_is_leader(group);
+        group->current.awaited_index =
+            leads ? raft_commit_index(&group->raft) : group->leader_commit;
+        group->current.awaited_ns = leads ? now_ns : group->leader_heard_ns;
+    }
+    if (group->current.awaited_ns != 0 && group->applied_index >= group->current.awaited_index) {
+        group->current.reached_ns = group->current.awaited_ns;
+        group->current.awaited_ns = 0;
+    }
+}
+
+bool group_is_current(const struct group *group, uint64_t *age_ns, uint64_t *margin_ns)
+{
+    /* A sole voter may sleep, and nobody can depose it. */
+    const bool is_alone = group_is_leader(group) && group_is_sole_voter(group) &&
+                          has_applied_term(group) && !group_apply_pending(group);
+    *age_ns = is_alone ? 0 : group_now_ns(group) - group->current.reached_ns;
+    *margin_ns = is_alone ? 0 : deposed_ns(group);
+    return is_alone || group->current.reached_ns != 0;
 }
 
 /* -- the leader's view -- */

@@ -59,6 +59,8 @@ enum condition_kind {
     CONDITION_TASK_FAILING,
     CONDITION_TASK_OVERDUE,
     CONDITION_ALARM_FAILED,
+    CONDITION_FOLLOW_STOPPED,
+    CONDITION_FOLLOW_BEHIND,
     CONDITION_KINDS,
 };
 
@@ -194,6 +196,14 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
          "remove the cause, then repeat them: eidolon exec DIR 'for a in "
          "eidolon.alarms(failed=True): a.repeat()'\n"
          "or give them up in the same way, with a.cancel()"},
+    [CONDITION_FOLLOW_STOPPED] =
+        {"follow-stopped", EVENT_BACKUP, true,
+         "see why on its machine, and free space or start it: journalctl -u 'eidolon-follow@*'\n"
+         "if it has ended for good: eidolon backup DIR --unfollow"},
+    [CONDITION_FOLLOW_BEHIND] =
+        {"follow-behind", EVENT_BACKUP, true,
+         "unless a backup is still on its way, check the link and the far end, and on the "
+         "service's machine: journalctl -u 'eidolon-follow@*'"},
 };
 
 #endif

@@ -10,6 +10,7 @@
 #   lib/eidolon/container          the runtime that `up` sends into a world
 #   lib/eidolon/relay              what `object grant` and `object link` send into a world
 #   lib/eidolon/demo/              `eidolon demo`
+#   lib/systemd/system/            the unit of `backup --follow`
 #   include/eidolon.h, lib/libeidolon.a, lib/pkgconfig/eidolon.pc     the C library for objects
 #   lib/python3*/*-packages/eidolon/   the Python package, for tests and type checks
 #   share/man, share/bash-completion, share/zsh     the first is made of `eidolon help`
@@ -64,6 +65,7 @@ install: $(completions)
 		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
 	done
 	$(quiet)install -m 644 $(demo_files) "$(prefix)/lib/eidolon/demo"
+	$(quiet)install -D -m 644 packaging/eidolon-follow@.service -t "$(prefix)/lib/systemd/system"
 	$(quiet)install -m 644 $(manual_page) "$(prefix)/share/man/man1/eidolon.1"
 	$(quiet)install -m 644 $(build)/packaging/completion.bash "$(prefix)/share/bash-completion/completions/eidolon"
 	$(quiet)install -m 644 $(build)/packaging/completion.zsh "$(prefix)/$(ZSH_FUNCTIONS)/_eidolon"
@@ -78,6 +80,7 @@ uninstall:
 	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
 	rm -f $(foreach file,$(libeidolon_files),"$(prefix)/$(file)")
 	packaging/python "$(prefix)/$(PYTHON_PACKAGES)"
+	rm -f "$(prefix)/lib/systemd/system/eidolon-follow@.service"
 	rm -rf "$(prefix)/share/doc/eidolon"
 	$(quiet)for directory in "$(prefix)"/lib/eidolon{/demo/__pycache__,/demo,}; do \
 		[ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \

@@ -34,7 +34,7 @@ extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_
     cmd_world_acknowledge, cmd_node_lose_disk, cmd_node_manage, cmd_node_install, cmd_node_run,
     cmd_node_uninstall, cmd_fault_cut, cmd_fault_isolate, cmd_fault_heal, cmd_log, cmd_image,
     cmd_backup, cmd_restore, cmd_capture, cmd_backup_list, cmd_backup_verify, cmd_backup_prune,
-    cmd_port, cmd_destroy, cmd_demo;
+    cmd_backup_follow, cmd_backup_unfollow, cmd_port, cmd_destroy, cmd_demo;
 extern const struct command cmd_stop, cmd_node_stop, cmd_node_start, cmd_node_kill, cmd_switch;
 extern const struct command cmd_node_add, cmd_node_remove, cmd_node_replace, cmd_node_set;
 extern const struct command cmd_object_upgrade, cmd_object_export, cmd_object_import;
@@ -65,7 +65,8 @@ const struct command *const commands[] = {
     &cmd_list, &cmd_host_drain, &cmd_host_resume, &cmd_node_ready, &cmd_migrate,
     &cmd_keys_rotate, &cmd_admin_add, &cmd_admin_join, &cmd_admin_list, &cmd_admin_remove,
     &cmd_admin_recover,
-    &cmd_backup_list, &cmd_backup_verify, &cmd_backup_prune, &cmd_backup, &cmd_restore,
+    &cmd_backup_list, &cmd_backup_verify, &cmd_backup_prune, &cmd_backup_follow,
+    &cmd_backup_unfollow, &cmd_backup, &cmd_restore,
     &cmd_recover, &cmd_capture, &cmd_port, &cmd_stop, &cmd_destroy, &cmd_demo, &cmd_version,
     &cmd_switch, NULL,
 };

@@ -170,6 +170,7 @@ static void check_world(struct sim_node *node, const struct world_facts *world)
         check_boundary(node, world);
     }
     if (!node->node->filling && world->committed > 0) {
+        sim_follow_note_commit(sim, world->committed);
         const uint64_t base = world->committed > sim->index_base ? sim->index_base : 0;
         uint64_t *digest = word_of(&sim->digests, &sim->digest_count, world->committed - base);
         if (node->flipped_life != 0) {

@@ -81,6 +81,10 @@ static const struct scenario {
      .script = sim_rollbacks_run},
     {.name = "cut-logs", .faults = "none", .pause_ms = 1000, .rosters = true,
      .script = sim_cut_logs_run},
+    {.name = "follow", .faults = FAILOVERS ",flap,power,disk-loss,slow-disk,hung-disk",
+     .interval_ms = 1500, .pause_ms = 200, .script = sim_follow_run},
+    {.name = "follow-rewinds", .faults = FAILOVERS ",disk-loss", .interval_ms = 3000,
+     .pause_ms = 300, .moments = true, .script = sim_follow_run},
     {.name = "calm", .faults = "none", .interval_ms = 1000, .pause_ms = 2000},
     {.name = "plain", .faults = "none", .interval_ms = 1000, .pause_ms = 2000, .plain = true},
     {.name = "long-log", .faults = "power,crash,slow-disk", .interval_ms = 20000, .pause_ms = 5, .plain = true},
@@ -148,7 +152,8 @@ static void print_usage(FILE *to)
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
                     "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD,\n"
-                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES, 26 KEPT\n");
+                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES, 26 KEPT,\n"
+                    "  28 PREFIX, 29 UNFELT, 30 HONEST\n");
 }
 
 static int usage(const char *what)

@@ -34,6 +34,7 @@ void script_cut_all_power(struct sim *sim);
 /* The scenarios, each in the file of its name. */
 void sim_placement_run(struct sim *sim);
 void sim_bad_memory_run(struct sim *sim);
+void sim_follow_run(struct sim *sim);
 void sim_handovers_run(struct sim *sim);
 void sim_pauses_run(struct sim *sim);
 void sim_slow_run(struct sim *sim);

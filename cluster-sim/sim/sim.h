@@ -44,6 +44,7 @@ enum {
 enum sim_invariant {
     SIM_GATE = 1, SIM_ONE_STORY, SIM_NO_TEAR, SIM_DURABLE, SIM_NO_AMNESIA, SIM_BOUND, SIM_VERIFY,
     SIM_IDLE, SIM_RAFT, SIM_LINEARIZABLE, SIM_HEARD, SIM_TIME, SIM_SLOTS, SIM_ROSTER, SIM_CORES, SIM_KEPT,
+    SIM_PREFIX = 18, SIM_UNFELT, SIM_HONEST,
 };
 enum { SIM_EXIT_OK = 0, SIM_EXIT_USAGE = 1, SIM_EXIT_LIVENESS = 2, SIM_EXIT_CRASH = 3, SIM_EXIT_INVARIANT = 10 };
 
@@ -574,6 +575,10 @@ bool sim_moments_settled(struct sim *sim);
 /* Does another node have a restore point that this one can fetch, and has not yet? */
 bool sim_lacks_moments(const struct sim_node *node);
 void sim_check_all_moments(struct sim *sim);
+
+/* -- follow.c -- */
+/* A node has this epoch as committed. */
+void sim_follow_note_commit(struct sim *sim, uint64_t epoch);
 
 /* -- check.c -- */
 void sim_check_node(struct sim_node *node);

@@ -34,6 +34,8 @@
  *                     AGENT_LEASE_S, in RAM, or end that. `error BUSY`: another node has it
  *   agent backup      record the current time as that of the last backup
  *   agent backup file the same, for one that is a single file
+ *   agent follow TEXT keep this report of `backup --follow`, of less than AGENT_FOLLOW_BYTES
+ *                     (cluster-sim/command/state/follow_report.h); a built-in agent, in RAM
  *   agent disk FROM BYTES
  *                     `disk bytes N of N`, with those bytes of the node's disk image as the reply's
  *                     data. FROM and BYTES are multiples of 4096; BYTES is at most
@@ -103,6 +105,8 @@
  *                     bytes of the disk image's file system, and by which the image can still grow
  *   backup last_ms N  the time of the last backup (ms since 1970), if known. The word `files_only`
  *                     follows if the agent has only ever got `agent backup file`
+ *   follow age_ms N TEXT
+ *                     the last such report, if it has one
  *   kernel hash HEX|unknown state good|trial next HEX|- failed HEX|-
  *                     if booted from a slot: the running kernel, one that the next boot tries, and
  *                     one from which the node fell back
@@ -128,6 +132,8 @@
 #define AGENT_RELEASE_PREFIX "agent release "
 
 #define AGENT_DRAINED "stopped by `eidolon host drain`"
+
+#define AGENT_FOLLOW_BYTES 96
 
 /* The size of a log chunk. In base64 and with its header line, it fits one reply. */
 #define AGENT_LOG_PIECE_BYTES 11520

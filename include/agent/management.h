@@ -144,6 +144,9 @@
  *                 that this node's image lacks, of those that it knows to be committed; disk_ms: the
  *                 same of its disk; 0: it lacks nothing. start: after its start a node reads its image
  *                 (filling: the fixed pages), then applies the log behind it (applying: entries)
+ *   current age_ms N margin_ms N
+ *                 (once it has been in step with a majority) its committed epoch has every commit
+ *                 that is older than their sum. The margin is constant
  *   time source none|hardware|server asks ADDRESS:PORT|- answered_s N|- refusal none|denied|too-often
  *                 where this node has real time from; its time server, and how long ago that told it.
  *                 What the server said last instead: denied: nothing ever, so it is asked no more;

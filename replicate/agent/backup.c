@@ -1,4 +1,6 @@
-/* Lets the owner read the store, and records the time of the last backup. */
+/* Lets the owner read the store, and records what is known of backups. */
+#include <stdio.h>
+
 #include "include/event.h"
 #include "replicate/agent/handlers.h"
 
@@ -72,4 +74,11 @@ void builtin_serve_backup(struct builtin_agent *agent, struct builtin_request *r
 void builtin_serve_backup_file(struct builtin_agent *agent, struct builtin_request *request)
 {
     note_backup(agent, request, agent->settings.files_only_ms == agent->settings.backup_ms);
+}
+
+void builtin_serve_follow(struct builtin_agent *agent, struct builtin_request *request)
+{
+    (void)snprintf(agent->follow, sizeof agent->follow, "%s", request->arguments);
+    agent->follow_ns = builtin_now_ns(agent);
+    builtin_reply_ok(agent, request);
 }

@@ -37,6 +37,7 @@ static const struct handler {
     {"uncache", builtin_serve_uncache, ARGUMENTS},
     {"backup", builtin_serve_backup, QUEUED},
     {"backup file", builtin_serve_backup_file, QUEUED},
+    {"follow", builtin_serve_follow, ARGUMENTS},
     {"bundle done", builtin_bundle_done, QUEUED},
     {"bundle take", builtin_bundle_take, QUEUED},
     {"bundle drop", builtin_bundle_drop, QUEUED},

@@ -88,6 +88,11 @@ void builtin_serve_status(struct builtin_agent *agent, struct builtin_request *r
             agent, "backup last_ms %llu%s", (unsigned long long)agent->settings.backup_ms,
             agent->settings.files_only_ms == agent->settings.backup_ms ? " files_only" : "");
     }
+    if (agent->follow[0] != '\0') {
+        builtin_add_line(agent, "follow age_ms %llu %s",
+                         (unsigned long long)(builtin_now_ns(agent) - agent->follow_ns) / 1000000,
+                         agent->follow);
+    }
     builtin_bundle_describe(agent);
     /* The command takes a pid of 0 for a node that is down. */
     builtin_add_line(agent, "qemu state %s pid %d reason %s", states[agent->node],

@@ -6,6 +6,7 @@
 #ifndef EIDOLON_REPLICATE_AGENT_REQUEST_H
 #define EIDOLON_REPLICATE_AGENT_REQUEST_H
 
+#include "include/agent/agent.h"
 #include "include/disk/boot_config.h"
 #include "replicate/agent/agent.h"
 #include "replicate/agent/arguments.h"
@@ -84,6 +85,8 @@ struct builtin_agent {
     const char *reboot_why;              /* NULL: no reboot is pending */
     uint64_t reboot_asked_ns;
     uint64_t lease_end_ns; /* of the operation in progress */
+    char follow[AGENT_FOLLOW_BYTES];
+    uint64_t follow_ns; /* when it came */
 
     struct builtin_rosters rosters;         /* as on the disk */
     struct builtin_full_module booted_full; /* `booted` with its trailer */

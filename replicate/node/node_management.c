@@ -229,6 +229,12 @@ static void say_behind(const struct node *node, const struct node_answer *answer
     }
     node_say(answer, "behind ms %llu disk_ms %llu start %s done %llu of %llu", (ull)behind_ns / 1000000u,
         (ull)group->unwritten_ns / 1000000u, start, (ull)done, (ull)all);
+    uint64_t age_ns, margin_ns;
+    if (!node->filling && !node->blocked.skips &&
+        group_is_current(node->group, &age_ns, &margin_ns)) {
+        node_say(answer, "current age_ms %llu margin_ms %llu", (ull)age_ns / 1000000u + 1,
+                 (ull)margin_ns / 1000000u);
+    }
 }
 
 static void say_peers(const struct node *node, const struct node_answer *answer)

@@ -40,6 +40,18 @@ DEFECTS = [
         "    world->left_epoch = world->committed;\n    world->queue_bytes = 0;\n", "handovers:3:3"),
     own("move_drops_later_frames", "replicate/node/node_world.c",
         " || node_move_takes_frames(node)", "", "handovers:3:3"),
+    # -- the reader of `backup --follow` --
+    own("tail_takes_uncommitted_entries", "cluster-sim/tail/tail.c",
+        "record->term == tail->view.term;", "true;", "follow", "follow:5"),
+    own("tail_skips_a_gap", "cluster-sim/tail/tail.c",
+        "delta.epoch != tail->epoch + 1", "false", "follow-rewinds"),
+    own("tail_pins_a_checkpoint", "cluster-sim/tail/tail.c", "    const uint64_t before = tail->epoch;",
+        "    const uint64_t before = tail->epoch;\n"
+        '    if (tail->is_open) tail->ops->ask(tail->context, "keep-checkpoint 1");', "follow"),
+    own("tail_counts_from_its_question", "cluster-sim/tail/tail.c",
+        "tail->complete_ms = asked_ms - view->age_ms;", "tail->complete_ms = asked_ms;", "follow"),
+    own("lagging_node_is_current", "consensus/group_behind.c",
+        " && group->applied_index >= group->current.awaited_index", "", "follow", "follow:5"),
     # -- the timers of dedicated nodes --
     own("timeout_is_not_capped", "consensus/timers.c", "larger(TIMERS_CAP_MS, ", "larger(wanted_ms, ",
         "pauses:3:1"),

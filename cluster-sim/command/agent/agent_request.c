@@ -19,6 +19,7 @@
 #include "cluster-sim/command/nodes/status/past.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/disk_cache.h"
+#include "cluster-sim/command/state/follow_report.h"
 #include "cluster-sim/command/state/host_space.h"
 #include "include/agent/agent.h"
 #include "include/agent/rules.h"
@@ -115,7 +116,8 @@ static const char *uncache(const struct agent *agent, const char *from)
 
 static void answer_status(struct agent *agent, uint64_t ticket)
 {
-    char text[REASON_BYTES + 352], reason[REASON_BYTES] = "-", backup[64] = "", gaps[48] = "";
+    char text[REASON_BYTES + FOLLOW_LINE_BYTES + 352], reason[REASON_BYTES] = "-";
+    char backup[64] = "", gaps[48] = "", follow[FOLLOW_LINE_BYTES];
     const struct host_space space = host_space_measure(agent->node);
     uint64_t backup_ms = status_past_backup_ms(agent->node);
     pid_t pid = 0;
@@ -136,10 +138,11 @@ static void answer_status(struct agent *agent, uint64_t ticket)
                        found.lacks_seccomp);
     }
     (void)snprintf(text, sizeof text,
-                   AGENT_RELEASE_PREFIX RELEASE_TEXT "\nspace size %llu free %llu sparse %llu\n"
-                                                     "%s%s%sqemu state %s pid %ld reason %s\nok\n",
+                   AGENT_RELEASE_PREFIX RELEASE_TEXT
+                   "\nspace size %llu free %llu sparse %llu\n"
+                   "%s%s%s%sqemu state %s pid %ld reason %s\nok\n",
                    (unsigned long long)space.size_bytes, (unsigned long long)space.free_bytes,
-                   (unsigned long long)space.sparse_bytes, backup, gaps,
+                   (unsigned long long)space.sparse_bytes, backup, follow_report_load(follow), gaps,
                    node_directory_waits() ? "bundle waits\n" : "",
                    runs            ? "running"
                    : agent->wanted ? "failed"
@@ -317,6 +320,9 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, answer_lease(strchr(what, ' ') + 1, what[0] == 'l'));
     } else if (strcmp(what, "backup") == 0 || strcmp(what, "backup file") == 0) {
         status_past_note_backup(agent->node, strcmp(what, "backup") != 0);
+        answer(agent, ticket, "ok\n");
+    } else if (strncmp(what, "follow ", 7) == 0) {
+        follow_report_store(what + 7, 0);
         answer(agent, ticket, "ok\n");
     } else if (strncmp(what, "log older ", 10) == 0) {
         answer_piece(agent, ticket, "node.log.1", what + 10);

@@ -31,9 +31,9 @@ static const struct command_option at_option = {
 static const struct command_option incremental_option = {
     "--incremental", .help = "FILE is a repository: a directory, which the first backup creates, "
                              "and to which only the changes are added"};
-static const struct command_option new_repository_option = {
-    NEW_REPOSITORY_OPTION, .help = "with --incremental: create the repository even if an earlier "
-                                   "one may be missing; not for scheduled jobs"};
+const struct command_option new_repository_option = {
+    NEW_REPOSITORY_OPTION,
+    .help = "create a repository even if an earlier one may be missing; not for scheduled jobs"};
 static const struct command_option read_all_option = {
     "--read-all",
     .help = "with --incremental: find the changes by reading every page, not by checksums"};
@@ -75,7 +75,7 @@ static enum status write_once(const struct target *target, struct world_source *
 {
     struct encrypted_writer *writer = NULL;
     struct catalog_head head;
-    *failed = backup_head_build(target->cluster, source, &head) != OUTCOME_OK;
+    *failed = backup_head_build(target->cluster, source, true, &head) != OUTCOME_OK;
     if (*failed) {
         explicit_bzero(&head, sizeof head);
         return STATUS_IO_ERROR;

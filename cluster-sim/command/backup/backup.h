@@ -14,6 +14,6 @@
  * many as the original had. For `directory_only` see restore_directory.h. */
 MUST_CHECK enum outcome restore_cluster(const struct restore_options *options);
 
-extern const struct command_option passphrase_file_option;
+extern const struct command_option passphrase_file_option, new_repository_option;
 
 #endif

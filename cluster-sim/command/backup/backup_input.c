@@ -9,9 +9,12 @@
 #include "cluster-sim/command/backup/compat/old_backups.h"
 #include "cluster-sim/command/backup/passphrase.h"
 #include "cluster-sim/command/backup/repository/packs.h"
+#include "cluster-sim/command/backup/repository/segments.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/base/when.h"
 #include "cluster-sim/command/state/disk.h"
+#include "replicate/world/image/delta.h"
 
 static enum outcome refuse(const char *file, enum status status, const char *consequence)
 {
@@ -131,11 +134,54 @@ static enum outcome open_repository(struct backup_input *input)
                             "add --at MOMENT",
                             input->file);
     }
+    struct when when = {.last = -1};
+    if (input->at != NULL && (!when_parse(input->at, time(NULL), &when) || when.last < 0)) {
+        return outcome_fail(
+            OUTCOME_USAGE,
+            "`%s` is no time; a repository takes an age such as 10m, or a time such "
+            "as 14:30:07 or '2026-01-31 14:30'",
+            input->at);
+    }
+    const uint64_t until_s = (uint64_t)when.last;
     TRY(repository_locate(repository, input->file, input->file, REPOSITORY_READ));
     TRY(backup_unlock_repository(repository, input->passphrase_file));
-    TRY(catalog_find(repository, input->id, &input->entry));
+    TRY(catalog_find_until(repository, input->id, until_s, &input->entry));
     tree_walk_begin(&input->walk, repository, input->entry->root.top);
-    return backup_read_head(repository, input->entry, &input->content);
+    TRY(backup_read_head(repository, input->entry, &input->content));
+    if (input->entry->root.stream == 0 || (input->id != NULL && input->at == NULL)) {
+        return OUTCOME_OK;
+    }
+    TRY(segments_survey(repository));
+    return replay_open(&input->replay, repository, input->entry, until_s, &input->content);
+}
+
+/* The pages of the backup and of its segments, in one order. */
+static enum status next_of_repository(struct backup_input *input, uint32_t *page, uint8_t *content)
+{
+    enum status status;
+    do {
+        status = input->has_stored
+                     ? STATUS_OK
+                     : tree_walk_page(&input->walk, &input->stored_page, input->stored);
+        input->stored_page = status == STATUS_EMPTY ? UINT32_MAX : input->stored_page;
+        if (status == STATUS_CORRUPT ||
+            replay_next(&input->replay, input->next_page, page) != STATUS_OK) {
+            return STATUS_CORRUPT;
+        }
+        input->has_stored = *page < input->stored_page || input->stored_page == UINT32_MAX;
+        if (input->has_stored) {
+            memset(content, 0, sizeof input->stored);
+        } else {
+            memcpy(content, input->stored, sizeof input->stored);
+            *page = input->stored_page;
+        }
+        if (*page == UINT32_MAX) {
+            return STATUS_EMPTY;
+        }
+        input->next_page = *page + 1;
+        status = replay_apply(&input->replay, *page, content);
+    } while (status == STATUS_OK && delta_page_is_zero(content));
+    return status;
 }
 
 /* --- Either --- */
@@ -165,7 +211,7 @@ enum status backup_input_next(struct backup_input *input, uint32_t *page,
                               uint8_t content[REPOSITORY_PAGE_BYTES])
 {
     if (input->entry != NULL) {
-        return tree_walk_page(&input->walk, page, content);
+        return next_of_repository(input, page, content);
     }
     if (backup_content_next_page(&input->content, page)) {
         return encrypted_read(input->reader, content, REPOSITORY_PAGE_BYTES);
@@ -190,6 +236,7 @@ enum outcome backup_input_refuse(struct backup_input *input, enum status status)
 void backup_input_close(struct backup_input *input)
 {
     encrypted_reader_free(input->reader);
+    changes_free(&input->replay.changes);
     backup_content_free(&input->content);
     repository_close(&input->repository);
     if (input->descriptor >= 0) {

@@ -2,16 +2,18 @@
 #ifndef EIDOLON_COMMAND_BACKUP_BACKUP_INPUT_H
 #define EIDOLON_COMMAND_BACKUP_BACKUP_INPUT_H
 
+#include "cluster-sim/command/backup/follow/replay.h"
 #include "cluster-sim/command/backup/repository/catalog.h"
 #include "cluster-sim/command/backup/repository/tree.h"
 #include "cluster-sim/command/disks/backup_content.h"
 #include "cluster-sim/command/disks/encrypted_file.h"
 
 struct backup_input {
-    /* The caller sets these four, and zeros the rest. */
+    /* The caller sets these five, and zeros the rest. */
     const char *file;            /* `-`: standard input */
     const char *passphrase_file; /* NULL: ask */
     const char *id;              /* in a repository; NULL: its newest backup */
+    const char *at;              /* a time there; NULL: the newest state, or that of `id` */
     const char *consequence;     /* appended to messages about damage */
 
     struct backup_content content;
@@ -20,6 +22,10 @@ struct backup_input {
     struct repository repository;
     struct catalog_entry *entry; /* NULL for a file */
     struct tree_walk walk;
+    struct replay replay;
+    uint32_t next_page, stored_page; /* the walk is ahead if `has_stored` */
+    bool has_stored;
+    uint8_t stored[REPOSITORY_PAGE_BYTES];
 };
 
 bool backup_input_is_directory(const char *file);

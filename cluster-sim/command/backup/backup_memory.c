@@ -53,7 +53,7 @@ static enum status read_from_repository(void *context, uint32_t page, uint8_t *c
         (item.address.run != 0 && !tree_read_page(&memory->input->repository, &item, content))) {
         g_hash_table_add(memory->lost, GUINT_TO_POINTER(page));
     }
-    return STATUS_OK;
+    return replay_apply(&memory->input->replay, page, content);
 }
 
 static bool is_lost(void *context, uint32_t page)

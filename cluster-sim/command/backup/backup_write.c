@@ -173,13 +173,14 @@ static enum status write_pages(struct world_source *source, bool as_list,
 }
 
 static int build_head(const struct cluster *cluster, const struct world_source *source,
-                      uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes)
+                      bool has_keys, uint8_t head[BACKUP_HEAD_BYTES_MAX], size_t *bytes)
 {
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
-    int error = read_keys(cluster, &facts, &owner);
-    if (error == 0) {
+    int error =
+        has_keys ? read_keys(cluster, &facts, &owner) : read_world_keys(cluster, &facts.ssh);
+    if (error == 0 && has_keys) {
         error = add_directory(cluster, source, &facts, &owner);
     }
     const struct {
@@ -202,7 +203,7 @@ static int build_head(const struct cluster *cluster, const struct world_source *
 }
 
 enum outcome backup_head_build(const struct cluster *cluster, const struct world_source *source,
-                               struct catalog_head *head)
+                               bool has_keys, struct catalog_head *head)
 {
     static struct cluster now;
     static struct backup_content content;
@@ -214,7 +215,7 @@ enum outcome backup_head_build(const struct cluster *cluster, const struct world
                             "any edit of it, and run the backup again",
                             cluster->shown);
     }
-    const int error = build_head(&now, source, head->data, &head->bytes);
+    const int error = build_head(&now, source, has_keys, head->data, &head->bytes);
     if (error != 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "backup failed: cannot read the settings and keys in %s: %s; check its "

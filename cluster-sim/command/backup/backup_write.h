@@ -13,9 +13,10 @@ enum {
 };
 
 /* All that precedes the list of pages; the caller wipes it. Settings and keys are read from the
- * directory as it is now, and the result is checked as `restore` does. FAILED: reported. */
+ * directory as it is now, and the result is checked as `restore` does. `has_keys`: with the
+ * administrator's key, and what `restore --folder-only` needs. FAILED: reported. */
 MUST_CHECK enum outcome backup_head_build(const struct cluster *cluster,
-                                          const struct world_source *source,
+                                          const struct world_source *source, bool has_keys,
                                           struct catalog_head *head);
 
 /* If *error is 0, returns the status of world_source_next. Otherwise IO_ERROR: a write failed with

@@ -49,7 +49,7 @@ static enum outcome read_backup(struct backup_input *input, const char *object, 
         return outcome_fail(OUTCOME_DEGRADED, "what was read may be incomplete: this backup was "
                                               "taken from damaged disks, or from too few");
     }
-    return outcome;
+    return outcome == OUTCOME_OK ? replay_conclude(&input->replay) : outcome;
 }
 
 static enum outcome check_discard(const struct arguments *arguments)

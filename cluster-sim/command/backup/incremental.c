@@ -14,6 +14,7 @@
 #include "cluster-sim/command/disks/page_rescue.h"
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/origin.h"
+#include "cluster-sim/command/state/placement.h"
 
 static_assert((int)BACKUP_HEAD_BYTES_MAX <= REPOSITORY_HEAD_BYTES_MAX, "a root has room for it");
 
@@ -88,6 +89,21 @@ static void keep(void *context)
 
 /* --- The backup --- */
 
+/* A host that runs `backup --follow` has the repository's passphrase. */
+static bool may_store_keys(const struct incremental *backup)
+{
+    const struct repository *repository = &backup->repository;
+    for (size_t at = 0; at < repository->backup_count && backup->link.stream == 0; at++) {
+        if (repository->backups[at].root.stream != 0 && placement_of(backup->cluster)->has_agents) {
+            progress("warning: the backup lacks the administrator's key, as `backup --follow` "
+                     "writes to %s; for `restore --folder-only`, use another repository",
+                     repository->shown);
+            return false;
+        }
+    }
+    return backup->link.stream == 0;
+}
+
 enum status incremental_write(struct incremental *backup, struct world_source *source, bool *failed)
 {
     const struct save_source pages = {
@@ -106,7 +122,8 @@ enum status incremental_write(struct incremental *backup, struct world_source *s
         return status;
     }
     root->flags = source->lost_count > 0 || source->may_be_behind ? ROOT_INCOMPLETE : 0;
-    *failed = backup_head_build(backup->cluster, source, &backup->head) != OUTCOME_OK;
+    *failed = backup_head_build(backup->cluster, source, may_store_keys(backup), &backup->head) !=
+              OUTCOME_OK;
     return *failed ? STATUS_IO_ERROR : STATUS_OK;
 }
 
@@ -116,6 +133,9 @@ enum outcome incremental_finish(struct incremental *backup, uint64_t point_ms)
         backup->save.entry.root.made_s = point_ms / 1000;
         backup->save.entry.root.flags |= ROOT_OF_POINT;
     }
+    backup->save.entry.root.stream = backup->link.stream;
+    backup->save.entry.root.first_segment = backup->link.first_segment;
+    backup->save.entry.root.ordinal = backup->link.ordinal;
     return save_finish(&backup->save, &backup->head);
 }
 

@@ -12,6 +12,10 @@ struct incremental {
     const struct cluster *cluster;
     struct repository repository;
     bool reads_all;
+    struct {
+        uint64_t stream;
+        uint32_t first_segment, ordinal;
+    } link; /* for the root, from `backup --follow` */
     struct save save;
     struct catalog_head head;
 };

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/node_identity.h"
 
 /* An entry begins and ends with a newline, so a torn write spoils no later one. */
 #define ENTRY_UNKNOWN "\nunknown\n"
@@ -104,7 +105,7 @@ static const char *find_objection(const struct cluster *cluster, const char *pat
                               : "has an unreadable file `" REPOSITORIES_FILE "`";
         }
     }
-    if (find("\n/") == 0) {
+    if (find("\n/") == 0 || node_identity_here() != 0) {
         return NULL;
     }
     node_ops(cluster)->survey(cluster, &status);

@@ -9,6 +9,7 @@
 #include "cluster-sim/command/backup/repository/packs.h"
 #include "cluster-sim/command/backup/repository/prune.h"
 #include "cluster-sim/command/backup/repository/retention.h"
+#include "cluster-sim/command/backup/repository/segments.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/plain.h"
@@ -17,7 +18,7 @@
 #include "cluster-sim/command/base/try.h"
 #include "replicate/world/image/image.h"
 
-enum { UNUSED_PERCENT_DEFAULT = 10, NAME_CHARACTERS_MAX = 40 };
+enum { NAME_CHARACTERS_MAX = 40 };
 
 static const struct command_option keep_options[RETENTION_RULES] = {
     {"--keep-last", "N", .help = "keep the N newest backups", .fallback = "0"},
@@ -47,6 +48,7 @@ static enum outcome with_repository(const struct arguments *arguments, enum repo
         outcome = backup_unlock_repository(&repository,
                                            arguments_option(arguments, &passphrase_file_option));
     }
+    outcome = outcome == OUTCOME_OK ? segments_survey(&repository) : outcome;
     outcome = outcome == OUTCOME_OK ? work(&repository, arguments) : outcome;
     repository_close(&repository);
     return outcome;
@@ -88,12 +90,19 @@ static void add_row(json_t *rows, const struct catalog_entry *entry, const char 
         json_put(row, "world_bytes", json_unsigned(world_bytes, has_size));
         json_put(row, "added_bytes", json_unsigned(root->added_bytes, has_size));
         json_put(row, "state", json_text(state, true));
+        json_put(row, "segments", json_unsigned(entry->segment_count, true));
+        json_put(row, "until", json_time(entry->until_ms, entry->until_ms != 0));
+        json_put(row, "lacks_segment", json_boolean(entry->lacks_segment));
     } else if (is_known) {
         when[strcspn(timestamp_text(root->made_s, when), ",")] = 0;
         plain_line(name, NAME_CHARACTERS_MAX, root->name, strlen(root->name));
         printf(ROW " (%.8s)\n", entry->id, when,
                has_size ? backup_size_text(world_bytes, world) : "-",
                has_size ? backup_size_text(root->added_bytes, added) : "-", state, name, cluster);
+        if (entry->until_ms != 0) {
+            when[strcspn(timestamp_text(entry->until_ms / 1000, when), ",")] = 0;
+            printf("%16s  %s  after %u segments\n", "until", when, entry->segment_count);
+        }
     } else {
         printf(ROW "\n", entry->id, "-", "-", "-", state, "-");
     }
@@ -119,13 +128,36 @@ static void print_backups(const struct arguments *arguments, const struct catalo
     (void)fflush(stdout);
 }
 
+/* Name the segments that are missing or damaged, and return their number. */
+static size_t report_segments(const struct repository *repository,
+                              const struct catalog_entry *entries, size_t count)
+{
+    char name[REPOSITORY_NAME_BYTES];
+    size_t faults = 0;
+    for (const struct catalog_entry *entry = entries; entry < entries + count; entry++) {
+        if (entry->lacks_segment) {
+            faults++;
+            progress("warning: %s/%s is missing or damaged, so backup %s continues only up to it",
+                     repository->shown,
+                     segments_name(entry->root.stream,
+                                   entry->root.first_segment + entry->segment_count, name),
+                     entry->id);
+        }
+    }
+    return faults;
+}
+
 /* --- --list --- */
 
 static enum outcome list(struct repository *repository, const struct arguments *arguments)
 {
-    bool has_damage = false;
+    for (size_t at = 0; at < repository->backup_count; at++) {
+        segments_check(repository, &repository->backups[at], false);
+    }
     print_backups(arguments, repository->backups, repository->backup_count,
                   (struct states){"finished", ""}, json_object());
+    bool has_damage =
+        report_segments(repository, repository->backups, repository->backup_count) > 0;
     for (size_t at = 0; at < repository->backup_count; at++) {
         has_damage |=
             repository->backups[at].is_unreadable && !repository->backups[at].is_unfinished;
@@ -166,6 +198,7 @@ static enum outcome verify_repository(struct repository *repository,
         struct catalog_entry *entry = &entries[at];
         if (!entry->is_unfinished) {
             check_backup(repository, entry, CHECK_PAGES);
+            segments_check(repository, entry, true);
             entry->is_damaged |= backup_read_head(repository, entry, &content) != OUTCOME_OK;
             backup_content_free(&content);
             finished++;
@@ -178,6 +211,7 @@ static enum outcome verify_repository(struct repository *repository,
     }
     print_backups(arguments, entries, count, (struct states){"intact", ""}, json_object());
     const size_t faults = packs_report(repository);
+    const size_t gaps = report_segments(repository, entries, count);
     if (finished == 0) {
         return outcome_fail(OUTCOME_FAILED,
                             "there is no finished backup to verify; if %s is a copy, copy it again",
@@ -188,6 +222,11 @@ static enum outcome verify_repository(struct repository *repository,
                             "%zu of %zu backups cannot be restored; take those files from another "
                             "copy and verify again, or take a new backup, which does without them",
                             damaged, finished);
+    }
+    if (gaps > 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the times from such a segment to the next backup cannot be restored; "
+                            "take it from another copy, or restart `backup --follow`");
     }
     if (faults > 0) {
         return outcome_fail(OUTCOME_DEGRADED,
@@ -261,7 +300,7 @@ static bool take_policy(const struct arguments *arguments, unsigned keep[RETENTI
 static enum outcome prune(struct repository *repository, const struct arguments *arguments)
 {
     const struct prune_options options = {
-        .unused_percent_max = arguments_number(arguments, &unused_option, UNUSED_PERCENT_DEFAULT),
+        .unused_percent_max = arguments_number(arguments, &unused_option, PRUNE_UNUSED_PERCENT),
         .is_dry_run = arguments_has(arguments, &dry_run_option),
         .is_by_name = arguments_has(arguments, &delete_option),
     };

@@ -199,6 +199,7 @@ enum outcome restore_cluster(const struct restore_options *options)
                          .input = {.file = options->file,
                                    .passphrase_file = options->passphrase_file,
                                    .id = options->id,
+                                   .at = options->at,
                                    .consequence = "; nothing was restored"}};
     enum outcome outcome = backup_input_open(&heir.input);
     if (outcome == OUTCOME_OK && options->directory_only) {
@@ -208,6 +209,7 @@ enum outcome restore_cluster(const struct restore_options *options)
         outcome = create_heir(&heir);
         if (outcome == OUTCOME_OK) {
             report(&heir);
+            outcome = replay_conclude(&heir.input.replay);
         }
     }
     backup_input_close(&heir.input);

@@ -1,5 +1,6 @@
 /* `eidolon restore`: its options, for a backup file and for a restore point. */
 #include "cluster-sim/command/backup/backup.h"
+#include "cluster-sim/command/backup/repository/repository.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/create_command.h"
@@ -15,8 +16,9 @@ static const struct command_option clone_option = {
 static const struct command_option online_option = {
     "--online", .help = "let a clone reach the network, and with it the original's devices"};
 static const struct command_option at_option = {
-    "--at", "MOMENT", .help = "clone this restore point; FILE is then a cluster's directory",
-    .fallback = "FILE is a backup"};
+    "--at", "MOMENT",
+    .help = "restore a repository as of this time, or clone this restore point of a cluster",
+    .fallback = "the newest state of a backup"};
 static const struct command_option backup_option = {
     "--backup", "ID", .help = "restore this backup of a repository", .fallback = "its newest"};
 static const struct command_option directory_only_option = {
@@ -49,6 +51,7 @@ static enum outcome restore_command(const struct arguments *arguments)
     const struct restore_options options = {
         .file = arguments_word(arguments, 0),
         .id = arguments_option(arguments, &backup_option),
+        .at = arguments_option(arguments, &at_option),
         .directory = arguments_word(arguments, 1),
         .passphrase_file = arguments_option(arguments, &passphrase_file_option),
         .clone = arguments_has(arguments, &clone_option),
@@ -67,9 +70,8 @@ static enum outcome restore_command(const struct arguments *arguments)
     if (options.current_host != NULL && !hosts_is_name(options.current_host)) {
         return outcome_fail(OUTCOME_USAGE, "`%s` is not a valid [USER@]HOST", options.current_host);
     }
-    if (outcome == OUTCOME_OK && arguments_has(arguments, &at_option)) {
-        return create_explain_place(
-            restore_from_point(&options, arguments_option(arguments, &at_option)), &place);
+    if (outcome == OUTCOME_OK && options.at != NULL && !repository_is_at(options.file)) {
+        return create_explain_place(restore_from_point(&options, options.at), &place);
     }
     if (options.directory_only && (options.clone || options.online || options.hosts.count != 0 ||
                                    arguments_has(arguments, &accel_option))) {

@@ -13,6 +13,7 @@
 #include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/status/status_conditions.h"
+#include "cluster-sim/command/status/status_follow.h"
 #include "cluster-sim/command/status/status_keys.h"
 #include "cluster-sim/command/status/status_operation.h"
 #include "cluster-sim/command/status/status_print.h"
@@ -42,6 +43,7 @@ static enum outcome command_status(struct cluster *cluster, const struct argumen
     status_keys_derive(cluster, &status);
     status_operation_derive(cluster, &status);
     status_sizes_derive(cluster, &status);
+    status_follow_derive(cluster, &status);
     cold_marker_complete_status(&status);
     status_conditions_judge(&status);
     if (status.world_answers && !monitor_is_here()) {

@@ -84,8 +84,7 @@ static enum status take_directory(struct backup_content *content)
     return STATUS_OK;
 }
 
-/* A backup that was taken beside a resize may state the size before it. The record is right. */
-static enum status take_size(struct backup_facts *facts, const struct world_record *record)
+enum status backup_content_take_size(struct backup_facts *facts, const struct world_record *record)
 {
     const uint64_t mib = record->memory_bytes >> 20;
     if (mib > facts->world_memory_mib && mib <= COMMAND_SIZE_MIB_MAX) {
@@ -110,7 +109,7 @@ static enum status read_head(struct backup_content *content, backup_read_fn *rea
     }
     if (status == STATUS_OK) {
         content->stated_mib = facts->world_memory_mib;
-        status = take_size(facts, &content->record);
+        status = backup_content_take_size(facts, &content->record);
     }
     if (status == STATUS_OK) {
         status = read(context, content->owner, facts->owner_bytes);

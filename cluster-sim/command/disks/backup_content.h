@@ -103,6 +103,10 @@ MUST_CHECK enum status backup_content_read(struct backup_content *content, backu
 /* The same for parts 1 to 4 alone, in memory. */
 MUST_CHECK enum status backup_content_parse_head(struct backup_content *content,
                                                  const uint8_t *head, size_t bytes);
+/* Check a record, and raise the size to its: a backup may state the size from before a resize.
+ * UNKNOWN_VERSION, UNSUPPORTED, CORRUPT. */
+MUST_CHECK enum status backup_content_take_size(struct backup_facts *facts,
+                                                const struct world_record *record);
 /* The page whose content comes next in the file. False: there are no more. */
 MUST_CHECK bool backup_content_next_page(struct backup_content *content, uint32_t *page);
 void backup_content_free(struct backup_content *content);

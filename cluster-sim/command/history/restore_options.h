@@ -9,6 +9,7 @@
 struct restore_options {
     const char *file;
     const char *id;              /* of a backup in the repository `file`; NULL: its newest */
+    const char *at;              /* the time or restore point; NULL: none */
     const char *directory;       /* the new cluster's */
     const char *passphrase_file; /* NULL: ask */
     bool clone;                  /* the original still runs: generate new ssh keys */

@@ -24,8 +24,8 @@ static uint64_t read_bytes;
 
 /* --- One disk --- */
 
-static enum status open_disk(struct world_source *source, const struct cluster *cluster,
-                             unsigned node, char reason[REASON_BYTES_MAX])
+enum status world_source_open_disk(struct world_source *source, const struct cluster *cluster,
+                                   unsigned node, char reason[REASON_BYTES_MAX])
 {
     char path[NODE_PATH_BYTES];
     struct store_source disk;
@@ -42,6 +42,7 @@ static enum status open_disk(struct world_source *source, const struct cluster *
         return STATUS_IO_ERROR;
     }
     if (status == STATUS_OK) {
+        source->raw = disk;
         disk.ring = &source->ring;
         status = store_file_read(&source->file, &disk, &source->boot, reason);
     }
@@ -112,7 +113,7 @@ static struct store_file *open_donor(void *context, unsigned node)
         return NULL;
     }
     const bool is_open =
-        open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
+        world_source_open_disk(disk, &donors->cluster, node, reason) == STATUS_OK &&
         (donors->point == 0 || pin_restore_point(disk, donors->point) == STATUS_OK ||
          node != donors->own);
     return folder_return(before) && is_open ? disk->file : NULL;
@@ -170,7 +171,7 @@ uint64_t world_source_read_bytes(void)
 enum status world_source_open(struct world_source *out, const struct cluster *cluster,
                               unsigned node, char reason[REASON_BYTES_MAX])
 {
-    enum status status = open_disk(out, cluster, node, reason);
+    enum status status = world_source_open_disk(out, cluster, node, reason);
     if (status == STATUS_OK) {
         out->keep_ms = clock_ms() + COMMAND_BACKUP_KEEP_MS;
         status = out->record.epoch == 0                ? STATUS_EMPTY
@@ -187,7 +188,7 @@ enum status world_source_of_restore_point(struct world_source *out, const struct
                                           unsigned node, uint32_t number,
                                           char reason[REASON_BYTES_MAX])
 {
-    enum status status = open_disk(out, cluster, node, reason);
+    enum status status = world_source_open_disk(out, cluster, node, reason);
     if (status == STATUS_OK) {
         status = pin_restore_point(out, number);
         (void)snprintf(reason, REASON_BYTES_MAX, "the disk of node %u %s", node,
@@ -251,7 +252,7 @@ enum status world_source_restore_points(const struct cluster *cluster, struct mo
     bool found = false;
     FOR_EACH_NODE (node, cluster->members) {
         struct world_source source;
-        status = open_disk(&source, cluster, node, reason);
+        status = world_source_open_disk(&source, cluster, node, reason);
         const struct store *store = status == STATUS_OK ? store_file_store(source.file) : NULL;
         if (store != NULL && store_file_is_damaged(source.file) &&
             store_moments(store)->count == 0) {
@@ -279,7 +280,7 @@ static bool look_into(struct candidate *found, const struct cluster *cluster, un
                       char why[REASON_BYTES_MAX])
 {
     char reason[REASON_BYTES_MAX];
-    if (open_disk(&found->source, cluster, node, why) != STATUS_OK) {
+    if (world_source_open_disk(&found->source, cluster, node, why) != STATUS_OK) {
         close_disk(&found->source);
         return false;
     }
@@ -459,7 +460,7 @@ static enum status take_best(struct world_source *out, const struct cluster *clu
                      status_sentence(status));
         }
         if (best->knowledge.log != NULL &&
-            open_disk(&best->source, cluster, node, why) == STATUS_OK) {
+            world_source_open_disk(&best->source, cluster, node, why) == STATUS_OK) {
             const struct checkpoint *kept = store_checkpoint(store_file_store(best->source.file));
             best->knowledge =
                 (struct disk_knowledge){.term = kept->raft_term, .index = kept->raft_index};

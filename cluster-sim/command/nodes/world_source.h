@@ -43,7 +43,13 @@ struct world_source {
     uint32_t next_page;                       /* of world_source_next */
     int disk;                                 /* descriptor; -1: the node is on another host, */
     struct host_disk *host_disk;              /* ... and this is its disk */
+    struct store_source raw;                  /* reads either */
 };
+
+/* Open only the disk and its keys, which need have no world. Close it, also after a failure. */
+MUST_CHECK enum status world_source_open_disk(struct world_source *source,
+                                              const struct cluster *cluster, unsigned node,
+                                              char reason[REASON_BYTES_MAX]);
 
 /* Open the checkpoint that `node` pins. CORRUPT, EMPTY (no world), IO_ERROR, NO_MEMORY: `reason`
  * has the details. */

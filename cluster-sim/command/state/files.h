@@ -19,6 +19,8 @@
 #define GOES_ONLINE_FILE "goes-online"       /* exists: the next start takes a clone online */
 #define INSTANCE_FILE "instance"             /* copied.h */
 #define UPGRADE_POINTS_FILE "upgrade-points" /* the numbers of the undo points of `upgrade` */
+#define FOLLOW_FILE "follow"                 /* follow_report.h */
+#define FOLLOW_LOCK_FILE "follow.lock"       /* held by `backup --follow` */
 #define REVOKED_GRANTS_FILE "revoked-grants"
 #define REPOSITORIES_FILE "repositories"   /* backup/known_repositories.h */
 #define BARRED_FILE "cluster.barred"       /* swap.h */

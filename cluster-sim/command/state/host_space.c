@@ -73,6 +73,28 @@ enum condition_kind host_space_describe(const struct host_space *space, unsigned
     return is_full ? CONDITION_HOST_FULL : CONDITION_HOST_LOW;
 }
 
+/* Where this directory does not have the images, their size is unknown. */
+bool host_space_may_fill(const char *path)
+{
+    char image[NODE_PATH_BYTES];
+    struct stat own, other;
+    struct statvfs system;
+    if (stat(path, &own) != 0 || statvfs(path, &system) != 0) {
+        return true; /* the write reports why */
+    }
+    const uint64_t free_bytes = system.f_bavail * system.f_frsize;
+    const bool has_nodes = stat(HOSTS_NODE_DIRECTORIES, &other) == 0 && other.st_dev == own.st_dev;
+    struct host_space space = {(uint64_t)system.f_blocks * system.f_frsize,
+                               free_bytes > FULL_BYTES_MIN ? free_bytes - FULL_BYTES_MIN : 0,
+                               has_nodes ? free_bytes : 0};
+    for (unsigned node = 1; node <= COMMAND_NODES_MAX; node++) {
+        if (stat_image(node, image, &other) && other.st_dev == own.st_dev) {
+            space.sparse_bytes = host_space_measure(node).sparse_bytes;
+        }
+    }
+    return host_space_level(&space) == HOST_HAS_SPACE;
+}
+
 void host_space_warn(void)
 {
     char left[AMOUNT_BYTES], sparse[AMOUNT_BYTES];

@@ -3,6 +3,7 @@
 #ifndef EIDOLON_COMMAND_STATE_HOST_SPACE_H
 #define EIDOLON_COMMAND_STATE_HOST_SPACE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "include/condition.h"
@@ -26,6 +27,10 @@ enum host_level host_space_level(const struct host_space *space);
 /* For a level other than HOST_HAS_SPACE: returns its condition, and writes what is wrong. */
 enum condition_kind host_space_describe(const struct host_space *space, unsigned node,
                                         char text[CONDITION_TEXT_BYTES]);
+
+/* May other files grow on the file system of `path`? Not if that would soon make a node's host low
+ * on space, or fill it. */
+bool host_space_may_fill(const char *path);
 
 /* Warn on standard error if the images of a new cluster cannot reach their size. */
 void host_space_warn(void);

@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
+#include "cluster-sim/command/status/status_follow.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_members.h"
 #include "cluster-sim/command/status/status_offline.h"
@@ -56,6 +57,13 @@ static struct status_value age(uint64_t ms)
 {
     const uint64_t now_s = (uint64_t)time(NULL);
     return number(now_s > ms / 1000 ? now_s - ms / 1000 : 0, ms != 0);
+}
+
+static struct status_value far_copy_lag(const struct cluster_status *status)
+{
+    uint64_t lag_ms;
+    const bool is_known = status_follow_lag(status, &lag_ms);
+    return duration(lag_ms, is_known);
 }
 
 static struct status_value nested(json_t *json)
@@ -389,6 +397,8 @@ struct status_fields status_cluster_fields(const struct cluster *cluster,
          "When the last backup was made, since 1970; its age is time() less this."},
         {"last_backup_age_s", age(status->backup_ms), "eidolon_last_backup_age_seconds",
          "Time since the last backup."},
+        {"far_copy_behind_ms", far_copy_lag(status), "eidolon_far_copy_behind_seconds",
+         "At least the age of the oldest commit that `backup --follow` has not had confirmed."},
         {"lost_restore_points", number(leader->lost_points, leader->disk_bytes != 0),
          "eidolon_lost_restore_points",
          "Named and undo restore points that are on no disk, and not yet dropped."},

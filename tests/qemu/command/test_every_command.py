@@ -33,6 +33,7 @@ import test_python_loss
 import test_readme
 import test_screen_access
 from lab import DEGRADED, EIDOLON, FAILED, NO_QUORUM, NOT_FOUND, OK, eidolon, wait_until
+from processes import Process, wait_for
 from scenario import Scenario, covers
 from sets import on_qemu
 from ssh_clients import Terminal
@@ -297,6 +298,16 @@ class OneNode(Commands):
             result = eidolon("backup", verb, *vault)
             self.assertExit(result, OK)
             self.assertIn(state, result.stdout)
+
+    @covers("backup --follow", "backup --unfollow")
+    def test_a_backup_follows_the_log_until_it_is_given_up(self):
+        secret = "--passphrase-file", self.write("phrase", "four words of mine\n")
+        with Process([lab.EIDOLON, "backup", self.cluster.directory, self.path("followed"),
+                      "--follow", "--every", "1s", "--new-repository", *secret]) as service:
+            wait_for(service, lambda: self.cluster.status()["far_copy_behind_ms"] is not None,
+                     "it has a backup", pause_s=0.2)
+        self.cluster.command("backup", "--unfollow")
+        self.assertIsNone(self.cluster.status()["far_copy_behind_ms"])
 
     @covers("backup", "restore", "destroy")
     def test_a_backup_is_restored_as_a_clone_which_is_destroyed(self):

@@ -29,6 +29,7 @@ EXEMPT = {
         "object unlink", "world acknowledge"},
     "each run does that to begin, to judge or to end": {
         "create", "admin join", "backup", "restore", "destroy"},
+    "it runs beside other operations (promise 5)": {"backup --follow", "backup --unfollow"},
     "it changes no node, only the background process or a file": {
         "forward", "forward remove", "capture", "port", "image"},
     "it runs on a host, for `deploy` and the changes of members": {

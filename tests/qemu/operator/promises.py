@@ -1,14 +1,16 @@
-"""An operator at a cluster, who checks four promises and reads no other message than the advice.
+"""An operator at a cluster, who checks five promises and reads no other message than the advice.
 
 1. Acknowledged writes stay. Each write appends a number to a Python object and to a file.
 2. `ok` means that the world serves, and, unless a command is running, that nothing is unfinished.
 3. Each backup that succeeds restores, with the writes acknowledged before it, and with its keys.
 4. The commands that `status` prints lead back to `ok`.
+5. Once `status` shows no lag, the repository of `backup --follow` has all acknowledged writes.
 
 Each command is printed with its result, so the output of a failed test is a transcript.
 """
 
 import collections
+import contextlib
 import itertools
 import json
 import os
@@ -21,6 +23,7 @@ import time
 import host_site
 import lab
 from lab import OK
+from processes import Process, wait_for
 from stop_points import SteppedCommand
 
 SETTLE_S = 180
@@ -237,6 +240,29 @@ class Operator(lab.TestCase):
         for each in self.directories:
             self.write(each)
         self.assert_finished(directory)
+
+    # Promise 5
+
+    @contextlib.contextmanager
+    def following(self):
+        directory, copy = self.directories[0], f"followed{next(self.numbers)}"
+        self.note(f"backup {directory} {copy} --follow begins")
+        with Process([*self.prefix, "eidolon", "backup", directory, copy, "--follow", "--every", "1s",
+                      "--new-repository", *SECRET], cwd=self.place, env=self.environment) as service:
+            def await_level():
+                wait_for(service, lambda: self.status(directory)["far_copy_behind_ms"] == 0,
+                         "the copy is level", SETTLE_S, pause_s=0.5)
+            await_level()
+            yield
+            await_level()
+        self.must("backup", directory, "--unfollow")
+        self.must("backup", "--verify", copy, *SECRET)
+        self.must("restore", copy, "drill", "--clone", *SECRET)
+        try:
+            self.must("start", "drill")
+            self.assert_holds(self.must("exec", "drill", READ), self.acknowledged)
+        finally:
+            self.must("destroy", "drill")
 
 
 class HostsOperator(Operator, host_site.Site):

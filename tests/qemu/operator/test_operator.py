@@ -1,5 +1,6 @@
 """Commands are stopped, killed and combined, and the promises of promises.py must hold."""
 
+import contextlib
 import fcntl
 import itertools
 import os
@@ -134,6 +135,13 @@ class LocalSample(Trials, Operator):
         self.assert_backups_restore()
 
     @release
+    def test_cold_reboot_and_recovery_beside_a_backup_that_follows(self):
+        with self.following():
+            self.assertTrue(self.kill_at("world reboot --cold", "reset"))
+            self.stop_at("node add", [])
+            self.stop_at("recover", [])
+
+    @release
     def test_changes_of_the_roster_killed(self):
         self.assertTrue(self.kill_at("node replace", "fork"))
         self.assertTrue(self.kill_at("keys rotate --nodes", "leave", self.fail_power))
@@ -220,9 +228,10 @@ class Sequence(Trials):
         if self.has_hosts and len(voters) > 1 and name not in REDUCE_COPIES:
             mishaps.append(lambda: self.lose_hosts([random.choice(voters)]))
         point = int(POINTS_DRAWN ** random.random())  # most commands have few
-        random.choices([lambda: self.kill_at(name, point, random.choice(mishaps)),
-                        lambda: self.stop_at(name, [point]),
-                        lambda: self.stop_backup_at(name, point)], weights=[4, 1, 1])[0]()
+        with self.following() if random.random() < 0.4 else contextlib.nullcontext():
+            random.choices([lambda: self.kill_at(name, point, random.choice(mishaps)),
+                            lambda: self.stop_at(name, [point]),
+                            lambda: self.stop_backup_at(name, point)], weights=[4, 1, 1])[0]()
 
     def test_random_operations_and_mishaps(self):
         seed = random.random()

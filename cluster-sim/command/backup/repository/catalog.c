@@ -164,6 +164,13 @@ enum outcome catalog_load(struct repository *repository)
     return OUTCOME_OK;
 }
 
+bool catalog_has(const struct repository *repository, uint64_t run)
+{
+    char name[REPOSITORY_NAME_BYTES], path[PATH_MAX];
+    const struct catalog_entry entry = entry_of(run, false);
+    return access(repository_path(repository, name_of(&entry, false, name), path), F_OK) == 0;
+}
+
 struct catalog_entry catalog_new_entry(const struct repository *repository)
 {
     uint64_t run = 0, last = 0;
@@ -204,15 +211,16 @@ enum outcome catalog_delete(struct repository *repository, const struct catalog_
                                 : repository_delete(repository, name_of(entry, false, name));
 }
 
-enum outcome catalog_find(const struct repository *repository, const char *id,
-                          struct catalog_entry **out)
+enum outcome catalog_find_until(const struct repository *repository, const char *id,
+                                uint64_t until_s, struct catalog_entry **out)
 {
     struct catalog_entry *found = NULL;
     const char *shown = repository->shown, *doubt = NULL;
     for (size_t at = 0; at < repository->backup_count && doubt == NULL; at++) {
         struct catalog_entry *entry = &repository->backups[at];
-        if (id == NULL ? entry->is_unfinished
-                       : id[0] == 0 || strncmp(entry->id, id, strlen(id)) != 0) {
+        if (entry->root.made_s > until_s ||
+            (id == NULL ? entry->is_unfinished
+                        : id[0] == 0 || strncmp(entry->id, id, strlen(id)) != 0)) {
             continue;
         }
         if (id != NULL && found != NULL) {
@@ -229,6 +237,11 @@ enum outcome catalog_find(const struct repository *repository, const char *id,
         return outcome_fail(OUTCOME_USAGE,
                             "%s has %s; choose one with --backup ID, from: %s backup --list %s",
                             shown, doubt, command_name(), shown);
+    }
+    if (found == NULL && until_s != UINT64_MAX) {
+        return outcome_fail(OUTCOME_NOT_FOUND,
+                            "%s has no such backup up to that time; see: %s backup --list %s",
+                            shown, command_name(), shown);
     }
     if (found == NULL && id == NULL) {
         return outcome_fail(OUTCOME_NOT_FOUND,

@@ -14,6 +14,11 @@ struct catalog_entry {
     bool is_damaged;    /* set by check.h */
     bool is_unwanted;   /* for prune.h */
     uint64_t epoch;     /* of its world; 0: unknown */
+    /* Set by segments.h: its segments without a gap, the last one's time, and whether the next one
+     * is missing or damaged. */
+    uint32_t segment_count;
+    uint64_t until_ms;
+    bool lacks_segment;
     struct repository_root root;
 };
 
@@ -26,6 +31,9 @@ struct catalog_head {
 /* For repository_open. Later writes and deletions do not change the list. */
 MUST_CHECK enum outcome catalog_load(struct repository *repository);
 
+/* Does the root of this finished backup exist now? */
+bool catalog_has(const struct repository *repository, uint64_t run);
+
 /* An unfinished entry with a new ID and the next sequence number. */
 struct catalog_entry catalog_new_entry(const struct repository *repository);
 /* `head` is NULL for an unfinished entry. */
@@ -37,9 +45,10 @@ MUST_CHECK enum outcome catalog_delete(struct repository *repository,
                                        const struct catalog_entry *entry);
 
 /* The only entry whose ID begins with `id`. NULL: the newest finished backup, if there is no doubt
- * which that is. NOT_FOUND, USAGE, FAILED. */
-MUST_CHECK enum outcome catalog_find(const struct repository *repository, const char *id,
-                                     struct catalog_entry **out);
+ * which that is. Those after the second `until_s` do not count. NOT_FOUND, USAGE, FAILED. */
+MUST_CHECK enum outcome catalog_find_until(const struct repository *repository, const char *id,
+                                           uint64_t until_s, struct catalog_entry **out);
+#define catalog_find(repository, id, out) catalog_find_until(repository, id, UINT64_MAX, out)
 /* FAILED: it is unfinished or unreadable. */
 MUST_CHECK enum outcome catalog_read_head(struct repository *repository,
                                           const struct catalog_entry *entry,

@@ -8,6 +8,8 @@
  *   backups/RUN.unfinished    a box with struct repository_root alone, written when a run begins
  *   packs/XX/RUN-PACK-BYTES   a box with struct pack_header; a struct pack_extent for each blob
  *                             that is present; the blobs. XX is the end of PACK, BYTES the size
+ *   segments/STREAM/NUMBER    a box with one Zstandard frame: struct segment_head, then page items
+ *                             (replicate/world/image/delta.h). A *stream* has no gap
  *   damaged/RUN-PACK          empty: no new backup may use this pack
  *   lock                      empty, for flock(2)
  *
@@ -22,6 +24,8 @@
 #include <assert.h>
 #include <stdint.h>
 
+#include "replicate/world/image/world_record.h"
+
 #define REPOSITORY_MAGIC 0x4f5045524e444945ull /* "EIDNREPO" */
 
 enum {
@@ -33,6 +37,7 @@ enum {
     REPOSITORY_HEAD_BYTES_MAX = 16384,            /* what follows struct repository_root */
     BLOB_BYTES_MAX = REPOSITORY_PAGE_BYTES + 128, /* an incompressible page, and the tag */
     PACK_BLOBS_MAX = 4096,                        /* so a pack has about 16 MiB at most */
+    SEGMENT_BYTES_MAX = 256 << 20,
     TREE_FANOUT = 64,
     TREE_LEVELS = 5,
     TREE_SUMMARY_BYTES = 16,
@@ -87,7 +92,19 @@ struct repository_root {
     uint64_t added_bytes; /* by its run */
     uint32_t pages, flags;
     uint64_t instance; /* differs between a local cluster and its copies; 0 up to release 0.14.1 */
-    uint8_t reserved[24]; /* zero */
+    /* Of `backup --follow`, else zeros: the segments that continue it, and how many backups of
+     * that stream came before. The first may begin, or even end, before the backup's epoch. */
+    uint64_t stream;
+    uint32_t first_segment, ordinal;
+    uint8_t reserved[8]; /* zero */
+};
+
+/* The changes of the epochs after `from_epoch`, up to the record's. */
+struct segment_head {
+    struct world_record record;
+    uint64_t from_epoch, digest;
+    uint64_t time_ms;     /* since 1970: when that epoch was read */
+    uint8_t reserved[40]; /* zero */
 };
 
 static_assert(sizeof(struct repository_key) == 144, "layout of the file");
@@ -95,5 +112,6 @@ static_assert(sizeof(struct blob_address) == 16, "layout of the file");
 static_assert(sizeof(struct pack_header) == 512, "layout of the file");
 static_assert(sizeof(struct tree_node) == 2080, "layout of the file");
 static_assert(sizeof(struct repository_root) == 232, "layout of the file");
+static_assert(sizeof(struct segment_head) == sizeof(struct world_record) + 64, "no padding");
 
 #endif

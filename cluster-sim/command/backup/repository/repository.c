@@ -50,7 +50,7 @@ static int is_key_file(const struct dirent *entry)
             name[20] == 0);
 }
 
-static bool has_key(const char *path)
+bool repository_has_key(const char *path)
 {
     bool is_found = false;
     DIR *entries = opendir(path);
@@ -66,7 +66,7 @@ static bool has_key(const char *path)
 
 bool repository_is_at(const char *path)
 {
-    return has_key(path) || has_entry(path, "packs") ||
+    return repository_has_key(path) || has_entry(path, "packs") ||
            (has_entry(path, "backups") && !has_entry(path, "cluster"));
 }
 
@@ -106,7 +106,7 @@ enum outcome repository_locate(struct repository *repository, const char *path, 
     if (entries != NULL) {
         closedir(entries);
     }
-    if (repository->is_new || has_key(path)) {
+    if (repository->is_new || repository_has_key(path)) {
         return OUTCOME_OK;
     }
     if (repository_is_at(path)) {
@@ -161,7 +161,7 @@ static enum outcome create(struct repository *repository, const char *passphrase
             ? repository_sync(repository, "../")
             : OUTCOME_OK);
     TRY(take_lock(repository, LOCK_EX));
-    if (has_key(repository->path)) {
+    if (repository_has_key(repository->path)) {
         repository->is_new = false; /* another command was faster */
         return OUTCOME_OK;
     }
@@ -264,8 +264,7 @@ static enum outcome read_keys(struct repository *repository, const char *passphr
                               "so nothing in it is changed; use another directory for new backups");
 }
 
-/* Files are written and deleted in these directories, which must not lead elsewhere. */
-static enum outcome refuse_link(const struct repository *repository, const char *name)
+enum outcome repository_refuse_link(const struct repository *repository, const char *name)
 {
     char path[PATH_MAX];
     struct stat about;
@@ -278,24 +277,46 @@ static enum outcome refuse_link(const struct repository *repository, const char 
                         repository->shown, name);
 }
 
+static void forget_files(struct repository *repository)
+{
+    packs_free(repository->packs);
+    free(repository->backups);
+    repository->packs = NULL;
+    repository->backups = NULL;
+    repository->backup_count = 0;
+}
+
 /* Roots are listed first, so the packs of a backup that ends meanwhile do not seem missing. */
+enum outcome repository_relock(struct repository *repository, enum repository_use use)
+{
+    forget_files(repository);
+    repository->use = use;
+    repository->written_bytes = 0;
+    TRY(take_lock(repository, use == REPOSITORY_PRUNE ? LOCK_EX : LOCK_SH));
+    TRY(catalog_load(repository));
+    TRY(repository_refuse_link(repository, "packs"));
+    return packs_load(repository);
+}
+
 enum outcome repository_open(struct repository *repository, const char *passphrase)
 {
     TRY(repository->is_new ? create(repository, passphrase) : OUTCOME_OK);
     TRY(repository->is_new ? OUTCOME_OK : read_keys(repository, passphrase));
-    TRY(take_lock(repository, repository->use == REPOSITORY_PRUNE ? LOCK_EX : LOCK_SH));
-    TRY(catalog_load(repository));
-    TRY(refuse_link(repository, "packs"));
-    return packs_load(repository);
+    return repository_relock(repository, repository->use);
+}
+
+void repository_unlock(struct repository *repository)
+{
+    forget_files(repository);
+    if (repository->lock >= 0) {
+        close(repository->lock);
+    }
+    repository->lock = -1;
 }
 
 void repository_close(struct repository *repository)
 {
-    packs_free(repository->packs);
-    free(repository->backups);
-    if (repository->lock >= 0) {
-        close(repository->lock);
-    }
+    repository_unlock(repository);
     explicit_bzero(repository, sizeof *repository);
     repository->lock = -1;
 }
@@ -361,7 +382,7 @@ enum outcome repository_list(struct repository *repository, const char *director
 {
     char path[PATH_MAX], name[REPOSITORY_NAME_BYTES];
     enum outcome outcome = OUTCOME_OK;
-    TRY(refuse_link(repository, directory));
+    TRY(repository_refuse_link(repository, directory));
     DIR *entries = opendir(repository_path(repository, directory, path));
     if (entries == NULL) {
         return check_error(repository, "read", directory, errno == ENOENT ? 0 : errno);

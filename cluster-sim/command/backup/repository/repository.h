@@ -42,6 +42,7 @@ struct repository {
 
 /* Does the directory have any part of a repository? */
 bool repository_is_at(const char *path);
+bool repository_has_key(const char *path);
 
 /* Check `path` before a passphrase is asked for, and set `is_new`. Changes nothing. Call
  * repository_close, also after a failure. */
@@ -49,6 +50,9 @@ MUST_CHECK enum outcome repository_locate(struct repository *repository, const c
                                           const char *shown, enum repository_use use);
 /* Wait for the lock, and list the backups and packs. Call secrets_prepare first. */
 MUST_CHECK enum outcome repository_open(struct repository *repository, const char *passphrase);
+/* For a long run: keep only the keys; then lock it and list it again, once or more. */
+void repository_unlock(struct repository *repository);
+MUST_CHECK enum outcome repository_relock(struct repository *repository, enum repository_use use);
 void repository_close(struct repository *repository);
 
 /* --- For the modules of this directory. A `name` is relative to the repository. --- */
@@ -67,6 +71,9 @@ MUST_CHECK enum outcome repository_delete(struct repository *repository, const c
 /* Flush the directory that has `name`, if it exists. */
 MUST_CHECK enum outcome repository_sync(const struct repository *repository, const char *name);
 
+/* A directory in which files are written and deleted must not lead elsewhere. */
+MUST_CHECK enum outcome repository_refuse_link(const struct repository *repository,
+                                               const char *name);
 /* Visit each entry of `directory`, which need not exist. */
 typedef enum outcome repository_visit_fn(struct repository *repository, const char *name);
 MUST_CHECK enum outcome repository_list(struct repository *repository, const char *directory,

@@ -117,7 +117,9 @@ static void note_silence(struct node_status *about, unsigned node, const char *w
 
 void agents_collect(const struct cluster *cluster, struct cluster_status *status)
 {
+    const uint64_t asked_ms = clock_ms();
     node_request_all(calls, cluster->members, COMMAND_STATUS_DEADLINE_MS, "agent status");
+    const uint64_t delay_ms = clock_ms() - asked_ms;
     FOR_EACH_NODE (node, cluster->members) {
         struct node_status *about = &status->nodes[node];
         const struct background_call *call = &calls[node - 1];
@@ -139,6 +141,7 @@ void agents_collect(const struct cluster *cluster, struct cluster_status *status
         take_confinement(about, call->text);
         take_kernel(&about->kernel, call->text);
         take_backup(status, call->text);
+        (void)follow_report_take(&status->follow, call->text, delay_ms);
         take_bundle(cluster, node, about, call->text);
     }
 }

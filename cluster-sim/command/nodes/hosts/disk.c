@@ -231,6 +231,13 @@ void host_disk_expect_scattered(struct host_disk *disk)
     disk->is_scattered = true;
 }
 
+void host_disk_forget(struct host_disk *disk)
+{
+    for (unsigned at = 0; at < CHUNKS; at++) {
+        disk->chunks[at].wanted_bytes = 0;
+    }
+}
+
 uint64_t host_disk_read_bytes(const struct host_disk *disk)
 {
     return disk->read_bytes;

@@ -18,6 +18,8 @@ MUST_CHECK enum status host_disk_open(struct host_disk **out, struct owner_clien
 MUST_CHECK enum status host_disk_read(void *disk, uint64_t offset, void *buffer, size_t bytes);
 /* From now on, transfer only the blocks that are asked for, except in long sequential runs. */
 void host_disk_expect_scattered(struct host_disk *disk);
+/* Empty the cache. */
+void host_disk_forget(struct host_disk *disk);
 /* How much it has requested from the agent. */
 uint64_t host_disk_read_bytes(const struct host_disk *disk);
 void host_disk_free(struct host_disk *disk);

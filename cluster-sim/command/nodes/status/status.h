@@ -17,6 +17,7 @@
 #include "cluster-sim/command/nodes/status/store.h"
 #include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/state/cluster.h"
+#include "cluster-sim/command/state/follow_report.h"
 #include "cluster-sim/command/state/host_space.h"
 #include "cluster-sim/command/state/machine_kind.h"
 #include "include/abi/abi.h"
@@ -185,6 +186,7 @@ struct cluster_status {
     char faults[COMMAND_FAULTS_BYTES];           /* cuts in words; empty: none */
     bool undeployed;                         /* no node was ever seen, nor does the world answer */
     uint64_t backup_ms;                      /* when the last backup was made, since 1970; 0: nobody knows of one */
+    struct follow_report follow;
     bool may_have_repository;                /* a backup was incremental, or of an unknown kind */
     bool blind;                              /* too few agents answer to see a majority */
     bool world_answers;                      /* ... and does, so there is a majority */

@@ -1,0 +1,101 @@
+#include "cluster-sim/command/backup/follow/replay.h"
+
+#include "cluster-sim/command/backup/repository/segments.h"
+#include "cluster-sim/command/base/timestamp.h"
+
+enum { RANGE_PAGES = 32768 };
+
+static enum outcome refuse(const struct replay *replay, const struct catalog_entry *entry,
+                           uint64_t reached_s)
+{
+    char name[REPOSITORY_NAME_BYTES], when[TIMESTAMP_BYTES];
+    when[strcspn(timestamp_text(reached_s, when), ",")] = 0;
+    return outcome_fail(OUTCOME_FAILED,
+                        "%s/%s is missing or damaged; copy it again, or give up what came later: "
+                        "%s restore %s DIR --backup %s --at '%s'",
+                        replay->repository->shown, segments_name(replay->stream, replay->end, name),
+                        command_name(), replay->repository->shown, entry->id, when);
+}
+
+/* Items hold new bytes, so a segment applies to any state from the epochs that it spans. */
+enum outcome replay_open(struct replay *replay, struct repository *repository,
+                         const struct catalog_entry *entry, uint64_t until_s,
+                         struct backup_content *content)
+{
+    const uint32_t first = entry->root.first_segment, owned_end = first + entry->segment_count;
+    struct backup_facts *facts = &content->facts;
+    struct segment segment;
+    *replay = (struct replay){repository, entry->root.stream, first, first, {0}, false};
+    changes_reset(&replay->changes, 0, RANGE_PAGES);
+    for (; segments_read(repository, replay->stream, replay->end, &segment); replay->end++) {
+        g_autofree const uint8_t *items = segment.items;
+        const struct segment_head *head = &segment.head;
+        if (head->time_ms / 1000 > until_s) {
+            return OUTCOME_OK;
+        }
+        if (head->record.epoch <= content->record.epoch && replay->first == replay->end) {
+            replay->first++;
+            continue;
+        }
+        if (head->from_epoch > content->record.epoch ||
+            changes_merge(&replay->changes, items, segment.item_bytes) != STATUS_OK ||
+            backup_content_take_size(facts, &head->record) != STATUS_OK) {
+            return refuse(replay, entry, facts->made_s);
+        }
+        content->record = head->record;
+        facts->digest = head->digest;
+        facts->made_s = MAX(facts->made_s, head->time_ms / 1000);
+    }
+    replay->is_cut = replay->end < owned_end + entry->lacks_segment && facts->made_s < until_s;
+    return replay->is_cut && until_s != UINT64_MAX ? refuse(replay, entry, facts->made_s)
+                                                   : OUTCOME_OK;
+}
+
+enum outcome replay_conclude(const struct replay *replay)
+{
+    char name[REPOSITORY_NAME_BYTES];
+    return !replay->is_cut
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_DEGRADED,
+                              "this is not the newest state, as %s/%s is missing or damaged; look "
+                              "for another copy of that file",
+                              replay->repository->shown,
+                              segments_name(replay->stream, replay->end, name));
+}
+
+static enum status load_range(struct replay *replay, uint32_t page)
+{
+    struct segment segment;
+    if (page >= replay->changes.first && page < replay->changes.end) {
+        return STATUS_OK;
+    }
+    changes_reset(&replay->changes, page, RANGE_PAGES);
+    for (uint32_t number = replay->first; number < replay->end; number++) {
+        if (!segments_read(replay->repository, replay->stream, number, &segment)) {
+            return STATUS_CORRUPT;
+        }
+        g_autofree const uint8_t *items = segment.items;
+        if (changes_merge(&replay->changes, items, segment.item_bytes) != STATUS_OK) {
+            return STATUS_CORRUPT;
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status replay_next(struct replay *replay, uint32_t from, uint32_t *page)
+{
+    const bool has_any = replay->first != replay->end;
+    const enum status status = has_any ? load_range(replay, from) : STATUS_OK;
+    *page = has_any ? changes_next(&replay->changes, from) : UINT32_MAX;
+    return status;
+}
+
+enum status replay_apply(struct replay *replay, uint32_t page, uint8_t *content)
+{
+    if (replay->first == replay->end) {
+        return STATUS_OK;
+    }
+    const enum status status = load_range(replay, page);
+    changes_apply(&replay->changes, page, content);
+    return status;
+}
