@@ -105,7 +105,8 @@ void group_image_missing(struct group *group, bool missing);
 /* The next entry cannot be applied without another node's help, until group_image_missing is called. As with a missing image; but this node stands for
  * election in the end, as its log may be the longest, and hands it on (group_give_way). */
 void group_stuck(struct group *group);
-/* Another node would be a better leader: this one leaves elections to others for a while. */
+/* Another node would be a better leader: this one leaves elections to others for a while, unless
+ * their logs are too short to win. */
 void group_stand_late(struct group *group, bool stands_late);
 /* What a flush and a round trip take in this cluster, as measured; 0: unknown. A vote and a
  * transfer of the leadership get that much more time. Failure detection does not. */
@@ -220,8 +221,9 @@ struct group_facts {
     uint64_t replay_entries;           /* behind the last checkpoint: what the next start finds in the log */
 };
 void group_facts(const struct group *group, struct group_facts *out);
-/* That fact alone, for each round of the loop. */
+/* Those facts alone, for each round of the loop. */
 bool group_disk_failed(const struct group *group);
+uint64_t group_unwritten_ns(const struct group *group);
 /* Has this node applied every commit from before some time? That is at most `age_ns` + `margin_ns`
  * ago. The margin allows for a leader that does not know yet that it is deposed. */
 bool group_is_current(const struct group *group, uint64_t *age_ns, uint64_t *margin_ns);

@@ -168,7 +168,9 @@ node_set group_ready(const struct group *group)
 node_set group_wanted_voters(const struct group *group)
 {
     const struct roster_head *roster = &group->membership.roster;
-    const node_set named = roster_with_role(roster, ROSTER_VOTER), staying = roster_staying(roster);
+    const node_set named = roster_with_role(roster, ROSTER_VOTER);
+    /* A witness replaces no voter: that might be the last one that can run the world. */
+    const node_set staying = named | (roster_staying(roster) & ~roster_witnesses(roster));
     if (named == staying) {
         return named;
     }
@@ -190,15 +192,6 @@ node_set group_wanted_voters(const struct group *group)
     return wanted;
 }
 
-static node_set with_lead(const struct roster_head *roster, node_set nodes, enum roster_lead lead)
-{
-    node_set found = 0;
-    FOR_EACH_NODE (node, nodes) {
-        found |= roster->nodes[node - 1].lead == lead ? node_set_of(node) : 0;
-    }
-    return found;
-}
-
 unsigned group_successor(const struct group *group)
 {
     const node_set wanted = group_wanted_voters(group);
@@ -206,9 +199,10 @@ unsigned group_successor(const struct group *group)
         (wanted & ~applied_members(group, true)) != 0) {
         return 0;
     }
-    const node_set ready = wanted & group_ready(group);
-    const node_set preferred = with_lead(&group->membership.roster, ready, ROSTER_LEAD_PREFER);
-    const node_set willing = with_lead(&group->membership.roster, ready, ROSTER_LEAD_ANY);
+    const struct roster_head *roster = &group->membership.roster;
+    const node_set ready = wanted & group_ready(group) & ~roster_witnesses(roster);
+    const node_set preferred = ready & roster_with_lead(roster, ROSTER_LEAD_PREFER);
+    const node_set willing = ready & roster_with_lead(roster, ROSTER_LEAD_ANY);
     return node_set_next(preferred != 0 ? preferred : willing != 0 ? willing : ready, 0);
 }
 

@@ -76,6 +76,8 @@ enum {
     /* Nor does one whose image is still read from its disk, or whose disk is unwell, for so many election timeouts: enough for one that is ready to be
      * elected. Who has the longest log alone must stand in the end. */
     GROUP_FILLING_TIMEOUTS = 5,
+    /* A candidate that was refused asks again within two timeouts, unless it has found a leader. */
+    GROUP_BEHIND_TIMEOUTS = 3,
     /* A node that has more than this to apply takes no leadership that is handed over. That is
      * 16 MiB at most. The parts of a larger epoch count as applied one by one. */
     GROUP_HOST_LAG_ENTRIES = 260,

@@ -175,7 +175,7 @@ uint32_t timers_election_ms(const struct timers *timers, uint64_t now_ns)
 
 uint32_t timers_support_ms(const struct timers *timers, uint64_t now_ns)
 {
-    if (!is_newcomer(timers, now_ns)) {
+    if (!is_newcomer(timers, now_ns) && !(timers->adapts && timers->is_witness)) {
         return timers_election_ms(timers, now_ns);
     }
     if (timers->is_dedicated) {

@@ -9,7 +9,7 @@
  *     leader counts double.
  * A node without measurements uses the configured timeout. If it has joined a running cluster, it
  * votes for another candidate after a shorter silence (timers_support_ms), since that one has
- * measured.
+ * measured. So does a witness, whose own delays must not lengthen a failover.
  * The configured timeout also applies after a leadership transfer: the new leader is known to be
  * alive, and may stall while it warms up.
  * While the log is idle, the configured interval applies, so that nodes can sleep. Each node
@@ -66,6 +66,7 @@ struct timers_peak {
 struct timers {
     bool adapts;
     bool is_dedicated;                  /* all nodes are; it may change at any time */
+    bool is_witness;                    /* this node is; likewise */
     bool cold_start;                    /* this node voted before it had heard any leader */
     uint32_t heartbeat_ms, election_ms; /* configured */
     uint64_t learn_until_ns;            /* 0: nothing was heard yet */

@@ -233,7 +233,7 @@ static const char *check_nodes(const struct roster_head *head)
             continue;
         }
         if (node->role == ROSTER_NONE || node->role > ROSTER_LEAVING ||
-            node->lead > ROSTER_LEAD_AVOID || (node->mac[0] & 1) != 0) {
+            node->lead > ROSTER_LEAD_NEVER || (node->mac[0] & 1) != 0) {
             return "a node has an invalid role, preference or MAC address";
         }
         if (roster_find_admin(head, node->key) != NULL) {
@@ -246,8 +246,12 @@ static const char *check_nodes(const struct roster_head *head)
             }
         }
     }
-    const unsigned voters = node_set_count(roster_with_role(head, ROSTER_VOTER));
-    return voters % 2 == 1 ? NULL : "a cluster has 1, 3 or 5 voters";
+    const node_set voters = roster_with_role(head, ROSTER_VOTER);
+    if (node_set_count(voters) % 2 != 1) {
+        return "a cluster has 1, 3 or 5 voters";
+    }
+    return (voters & ~roster_witnesses(head)) != 0 ? NULL
+                                                   : "a cluster needs a voter that is no witness";
 }
 
 static const char *check_admins(const struct roster_head *head)

@@ -102,6 +102,7 @@ struct machine {
     /* Disk. */
     uint64_t disk_bytes;
     bool can_discard;
+    uint64_t written_bytes, flushes; /* that the disk was given since the node started */
     /* Synchronous, for boot: while the disk is silent the node does nothing else. At most
      * MACHINE_REQUEST_BYTES_MAX. IO_ERROR: the device failed; `buffer` is then undefined. */
     enum status (*block_read)(void *context, uint64_t offset, void *buffer, size_t bytes);

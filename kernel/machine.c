@@ -21,6 +21,8 @@
 
 extern const char linux_image_start[], linux_image_end[];
 
+static struct machine *node_machine;
+
 static uint64_t now_ns(void *context)
 {
     (void)context;
@@ -66,13 +68,20 @@ static enum status block_fetch(void *context, uint64_t offset, void *buffer, siz
 static enum status block_write(void *context, uint64_t offset, const void *buffer, size_t bytes)
 {
     (void)context;
+    node_machine->written_bytes += bytes;
+    node_machine->flushes++;
     return disk_write(offset, buffer, bytes);
 }
 
 static enum status block_submit(void *context, struct block_request *request)
 {
     (void)context;
-    return disk_submit(request);
+    const enum status status = disk_submit(request);
+    if (status == STATUS_OK) {
+        node_machine->written_bytes += request->operation == BLOCK_WRITE ? request->bytes : 0;
+        node_machine->flushes += request->operation == BLOCK_FLUSH;
+    }
+    return status;
 }
 
 static enum status block_retry(void *context)
@@ -228,6 +237,7 @@ struct machine *machine_init(const struct boot_config *boot)
         .restart = restart,
         .reserve = reserve,
     };
+    node_machine = &machine;
     machine.disk_bytes = disk_bytes();
     machine.can_discard = disk_can_discard();
     machine.pages_max = world_memory_pages_max();

@@ -184,8 +184,8 @@ enum {
     /* A world that waits closes an epoch that has been dirty for so long: a user's change is durable soon, and a busy timer thread does
      * not make an epoch of each tick. */
     WAITING_DIRTY_AGE_MS = 20,
-    /* The same for a world of programs after input, which is often only the ACK of its last output.
-     * An epoch for that would delay the next request; this outlasts a call to another cluster. */
+    /* The same for a world of programs after input other than a bare ACK. An epoch for it would
+     * delay the next request; this outlasts a call to another cluster. */
     HEARD_DIRTY_AGE_MS = 60,
     /* A world that runs closes its epoch after so long: bounds what a takeover repeats. */
     RUNNING_DIRTY_AGE_MS = 100,

@@ -300,6 +300,7 @@ void sim_check_node(struct sim_node *node)
     node->was_host = world.host;
     note_moments(node, &group);
     if (world.host && !was_host) {
+        sim_check_witness(node);
         sim_resumed(node);
     }
     sim_damage_review(node);

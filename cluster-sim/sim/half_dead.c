@@ -91,7 +91,8 @@ static bool others_are_well(struct sim *sim, const struct sim_node *host)
     struct group_facts facts;
     group_facts(host->node->group, &facts);
     const node_set voters = group_voters(host->node->group);
-    if (node_set_count(voters) < 3 || !group_roster_reached(host->node->group)) {
+    const node_set heirs = voters & ~node_set_of(host->number) & ~node_witnesses(host->node);
+    if (node_set_count(voters) < 3 || heirs == 0 || !group_roster_reached(host->node->group)) {
         return false;
     }
     FOR_EACH_NODE (a, voters) {

@@ -13,6 +13,7 @@ struct sim_site {
     uint64_t flush_ns; /* added to each flush */
     uint64_t cable_ns; /* added to each direction of its links */
     bool lacks_gateway;
+    bool is_emulated; /* from its next boot on, also among dedicated machines */
 };
 
 struct sim_lan {

@@ -77,6 +77,10 @@ static const struct scenario {
      .script = sim_rosters_run},
     {.name = "rosters-aimed", .faults = "none", .pause_ms = 4000, .rosters = true,
      .script = sim_rosters_run},
+    {.name = "witness", .faults = "none", .pause_ms = 300, .rosters = true,
+     .script = sim_witness_run},
+    {.name = "witness-faults", .faults = "all", .interval_ms = 1200, .pause_ms = 1000,
+     .rosters = true, .script = sim_witness_faults_run},
     {.name = "rollbacks", .faults = "none", .pause_ms = 1000, .rosters = true,
      .script = sim_rollbacks_run},
     {.name = "cut-logs", .faults = "none", .pause_ms = 1000, .rosters = true,
@@ -152,7 +156,7 @@ static void print_usage(FILE *to)
                     "  old-disk alter clock aimed hung-disk all none flip (not in all)\n--trace -: to standard error\n"
                     "exit codes: 0 held, 1 usage, 2 liveness, 3 the code crashed, 11 GATE, 12 ONE-STORY, 13 NO-TEAR, 14 DURABLE, 15 NO-AMNESIA,\n"
                     "  16 BOUND, 17 VERIFY, 18 IDLE, 19 RAFT, 20 LINEARIZABLE, 21 HEARD,\n"
-                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES, 26 KEPT,\n"
+                    "  22 TIME, 23 SLOTS, 24 ROSTER, 25 CORES, 26 KEPT, 27 WITNESS,\n"
                     "  28 PREFIX, 29 UNFELT, 30 HONEST\n");
 }
 

@@ -199,6 +199,7 @@ static void loop(struct sim *sim, void *context, uint64_t generation)
     if (!node->restart_asked && node_world_runnable(node->node)) {
         took += sim_world_run(node);
     } else if (sim->paging.dry_runs && sim_serving(node) && node_dry_run_begin(node->node)) {
+        sim_check_witness(node);
         took += sim_world_dry_run(node);
         node_dry_run_end(node->node);
     }
@@ -254,7 +255,7 @@ void sim_boot(struct sim_node *node)
         .log = node_log_line,
         .restart = node_restart_asked,
         .reserve = node_reserve,
-        .is_dedicated = sim->is_dedicated,
+        .is_dedicated = sim->is_dedicated && !node->site.is_emulated,
         .world_elf = sim_world_elf(node->sim),
         .world_elf_bytes = sim_world_elf_bytes(),
     };

@@ -74,7 +74,7 @@ static void propose_anything(struct sim *sim, unsigned command)
         sim_draft_next_admin(&draft);
         signer = (enum sim_signer)sim_below(sim, SIM_SIGNER_REVOKED + 1);
     } else {
-        draft.head.nodes[node - 1].lead = (uint8_t)sim_below(sim, ROSTER_LEAD_AVOID + 1);
+        draft.head.nodes[node - 1].lead = (uint8_t)sim_below(sim, ROSTER_LEAD_NEVER + 1);
     }
     (void)sim_roster_propose(sim, command, &draft, signer);
 }
@@ -91,7 +91,7 @@ static bool is_reached(struct sim *sim)
            group_roster_reached(leader->node->group);
 }
 
-static bool is_healthy(struct sim *sim)
+bool sim_rosters_are_healthy(struct sim *sim)
 {
     return is_reached(sim) && group_ready(sim_host(sim)->node->group) == sim_members(sim);
 }
@@ -106,7 +106,8 @@ static bool wait_reached(struct sim *sim, uint64_t limit_ms)
 
 static void expect_health(struct sim *sim)
 {
-    script_await(sim, is_healthy, SETTLE_MS, "the roster is reached while all nodes run");
+    script_await(sim, sim_rosters_are_healthy, SETTLE_MS,
+                 "the roster is reached while all nodes run");
 }
 
 static void expect_answers(struct sim *sim, const char *what)

@@ -2,7 +2,8 @@
  *
  *   roster_operator.c   signs and submits rosters, and installs the machines that they name
  *   roster_scenarios.c  chooses the changes, and aims faults at them
- *   roster_checks.c     the invariant ROSTER */
+ *   roster_checks.c     the invariant ROSTER
+ *   witness.c           the invariant WITNESS, and its scenarios */
 #ifndef EIDOLON_CLUSTER_SIM_ROSTERS_H
 #define EIDOLON_CLUSTER_SIM_ROSTERS_H
 
@@ -79,6 +80,8 @@ void sim_roster_committed(struct sim *sim, const struct roster *roster);
 bool sim_rosters_allow_damage(const struct sim *sim);
 
 /* --- roster_scenarios.c --- */
+/* The roster is reached, and all its nodes are up to date. */
+bool sim_rosters_are_healthy(struct sim *sim);
 void sim_rosters_run(struct sim *sim);
 /* This leader has just appended a change of the voters. */
 void sim_rosters_aim(struct sim_node *node);
@@ -87,5 +90,11 @@ void sim_rosters_print(const struct sim *sim);
 /* --- roster_checks.c --- */
 void sim_check_roster(struct sim_node *node);
 void sim_roster_require(struct sim_node *node, bool holds, const char *otherwise);
+
+/* --- witness.c --- */
+/* Call when `node` resumes the world, also for a dry run. */
+void sim_check_witness(struct sim_node *node);
+void sim_witness_run(struct sim *sim);
+void sim_witness_faults_run(struct sim *sim);
 
 #endif

@@ -139,6 +139,7 @@
  *   disk_health ok|slow|silent|refusing takes_us N others_us N
  *                 whether the disk answers, and what a block takes: here, and in the median of the other nodes (0: not known). slow: a hundred times
  *                 theirs; silent: for a second; refusing: it reported an error. The world leaves such a node (if the disk is ok)
+ *   writes bytes N flushes N    to its disk, since it started
  *   behind ms N disk_ms N start over|filling|applying done N of N
  *                 (if the disk is ok) ms: how long ago the first epoch came
  *                 that this node's image lacks, of those that it knows to be committed; disk_ms: the
@@ -164,8 +165,8 @@
  *                 halted; its disk's state is then `foreign`. ready: it is up to date and has its
  *                 wanted role. settled (leader only): the committed configuration is as the roster
  *                 wants it, without the nodes that leave
- *   member N wanted voter|spare|leaving actual voter|standby|none lead any|prefer|avoid generation N|-
- *         ready 0|1 waiting 0|1
+ *   member N wanted voter|spare|leaving actual voter|standby|none lead any|prefer|avoid|never
+ *         generation N|- ready 0|1 waiting 0|1
  *                 (one line for each node of the roster, also this one) actual: in
  *                 this node's Raft configuration. generation: of that node's roster; -: it is not
  *                 linked. ready: only the leader knows it of others. waiting: it has

@@ -38,7 +38,14 @@ enum roster_role {
     ROSTER_LEAVING, /* it keeps its links while the leader takes it out of the configuration */
 };
 
-enum roster_lead { ROSTER_LEAD_ANY, ROSTER_LEAD_PREFER, ROSTER_LEAD_AVOID };
+/* A node with ROSTER_LEAD_NEVER is a witness: it stores everything, and never resumes the world. */
+enum roster_lead { ROSTER_LEAD_ANY, ROSTER_LEAD_PREFER, ROSTER_LEAD_AVOID, ROSTER_LEAD_NEVER };
+
+static inline const char *roster_lead_name(enum roster_lead lead)
+{
+    static const char *const names[] = {"any", "prefer", "avoid", "never"};
+    return names[lead];
+}
 
 struct roster_node {
     uint8_t key[32]; /* Ed25519 */
@@ -104,6 +111,20 @@ static inline node_set roster_with_role(const struct roster_head *head, enum ros
         set |= head->nodes[node - 1].role == role ? node_set_of(node) : 0;
     }
     return set;
+}
+
+static inline node_set roster_with_lead(const struct roster_head *head, enum roster_lead lead)
+{
+    node_set set = 0;
+    for (unsigned node = 1; node <= ROSTER_NODES_MAX; node++) {
+        set |= head->nodes[node - 1].lead == lead ? node_set_of(node) : 0;
+    }
+    return set;
+}
+
+static inline node_set roster_witnesses(const struct roster_head *head)
+{
+    return roster_with_lead(head, ROSTER_LEAD_NEVER);
 }
 
 /* All that have a key, including those that are leaving. */

@@ -68,8 +68,9 @@ void catchup_send_snapshot(struct catchup *catchup, uint64_t raft_id);
 /* store_checkpoint_begin said NO_SPACE: give the pin up. Transfers under way start again with the next checkpoint, keeping what they have. */
 void catchup_yield_pin(struct catchup *catchup);
 /* A peer needs one checkpoint after another, because the log outruns each transfer. The world should
- * change at most so many pages during this one, so that the next is smaller. 0: no limit. */
-uint64_t catchup_write_quota(const struct catchup *catchup);
+ * change at most so many pages during this one, so that the next is smaller. Only `voters` count:
+ * a spare never throttles the world. 0: no limit. */
+uint64_t catchup_write_quota(const struct catchup *catchup, node_set voters);
 /* This node no longer leads (group_ops.lost): serve nobody. */
 void catchup_stop_serving(struct catchup *catchup);
 

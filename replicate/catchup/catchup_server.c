@@ -91,9 +91,9 @@ void catchup_send_snapshot(struct catchup *catchup, uint64_t raft_id)
     }
 }
 
-uint64_t catchup_write_quota(const struct catchup *catchup)
+uint64_t catchup_write_quota(const struct catchup *catchup, node_set voters)
 {
-    for (unsigned peer = 1; peer <= MACHINE_PEERS_MAX && catchup->given_moment == 0; peer++) {
+    FOR_EACH_NODE (peer, catchup->given_moment == 0 ? voters : 0) {
         const struct transfer *transfer = &catchup->transfers[peer];
         if (transfer->phase != TRANSFER_NONE && transfer->done_before >= CATCHUP_FREE_TRANSFERS) {
             const uint64_t ms = (catchup_now_ns(catchup) - transfer->begun_ns) / 1000000 + 1000;

@@ -62,6 +62,11 @@ static bool all_serve(void *context, uint32_t abi)
     return abi < ABI_VERSION_PROGRAMS || (node_capabilities(context) & needed) != 0;
 }
 
+static bool only_stores(void *context)
+{
+    return node_is_witness(context);
+}
+
 static bool first_time(void *context, uint64_t *wall_ns)
 {
     return node_clock_first_time(context, wall_ns);
@@ -284,7 +289,8 @@ static enum status create_parts(struct node *node)
         .ops = {.context = node, .submit = submit, .room = room, .describe = describe, .move = move, .before_change = before_change, .all_serve = all_serve,
                 .moments = moments, .report = report, .crash_point = crash_point, .crash_event = crash_event,
                 .outage_event = outage_event, .has_majority = has_majority, .first_time = first_time,
-                .epoch_pages = epoch_pages, .may_change = may_change, .round_trip_ns = round_trip_ns},
+                .epoch_pages = epoch_pages, .may_change = may_change, .round_trip_ns = round_trip_ns,
+                .only_stores = only_stores},
         .source = repair_source(node),
     };
     status = world_create(&node->world, &world_config);
@@ -580,7 +586,7 @@ bool node_world_runnable(const struct node *node)
 
 bool node_dry_run_begin(struct node *node)
 {
-    return node_takes_part(node) && !node->filling && !node->leading &&
+    return node_takes_part(node) && !node->filling && !node->leading && !node_is_witness(node) &&
            node->boot->heartbeat_ms > DRY_RUN_MS && group_can_pause(node->group) &&
            dry_run_begin(node->world);
 }

@@ -41,7 +41,7 @@ struct node_features {
 /* The features of this node's processor. Between node_create and node_start. */
 void node_features_set(struct node *node, uint64_t features);
 
-/* May this leader resume the world now? */
+/* May this leader resume the world now? A witness never may, and lacks no feature. */
 bool node_features_allow_resume(const struct node *node);
 
 /* False: `peer` has reported features that are too few for the world. */

@@ -346,6 +346,8 @@ static void command_status(struct node *node, const struct node_answer *answer)
         group.majority ? 1 : 0);
     node_say(answer, "disk state %s reason %s", group.disk_failed ? "failed" : disk_word(node->disk),
         group.disk_failed ? NODE_WRITE_FAILED : node->disk_reason);
+    node_say(answer, "writes bytes %llu flushes %llu", (ull)node->machine->written_bytes,
+             (ull)node->machine->flushes);
     if (part) {
         node_say(answer, "disk_health %s takes_us %llu others_us %llu", node_disk_health_word(node->disk_health),
             (ull)disk_watch_median_ns(&node->disk_watch) / 1000u, (ull)node_disk_others_ns(node) / 1000u);

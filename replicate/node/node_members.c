@@ -34,6 +34,16 @@ node_set node_wanted_voters(const struct node *node)
     return has_roster(node) ? group_wanted_voters(node->group) : node->members;
 }
 
+node_set node_witnesses(const struct node *node)
+{
+    return roster_witnesses(&node->roster.head);
+}
+
+bool node_is_witness(const struct node *node)
+{
+    return node->roster.head.nodes[node->boot->node_number - 1].lead == ROSTER_LEAD_NEVER;
+}
+
 bool node_is_sole_voter(const struct node *node)
 {
     return node_peers(node) == 0 || (has_roster(node) && group_is_sole_voter(node->group));
@@ -41,7 +51,9 @@ bool node_is_sole_voter(const struct node *node)
 
 uint32_t node_common_capabilities(const struct node *node, enum absent_voter absent)
 {
-    uint32_t common = node->release.capabilities;
+    const uint32_t for_running = CAPABILITY_PROGRAMS | CAPABILITY_AVX | CAPABILITY_DEDICATED;
+    const node_set witnesses = node_witnesses(node);
+    uint32_t common = node->release.capabilities | (node_is_witness(node) ? for_running : 0);
     FOR_EACH_NODE (peer, node_peers(node)) {
         const uint32_t last = node->last_capabilities[peer];
         const bool is_known = last != 0 && (absent != ABSENT_HAS_NONE ||
@@ -49,15 +61,14 @@ uint32_t node_common_capabilities(const struct node *node, enum absent_voter abs
         if (!is_known && absent != ABSENT_AS_LAST_OR_ALL && node_set_has(node_voters(node), peer)) {
             return 0;
         }
-        common &= last != 0 ? last : common;
+        common &= last != 0 ? last | (node_set_has(witnesses, peer) ? for_running : 0) : common;
     }
     return common;
 }
 
 bool node_all_are_dedicated(const struct node *node)
 {
-    return node->machine->is_dedicated &&
-           (node_common_capabilities(node, ABSENT_AS_LAST_OR_ALL) & CAPABILITY_DEDICATED) != 0;
+    return (node_common_capabilities(node, ABSENT_AS_LAST_OR_ALL) & CAPABILITY_DEDICATED) != 0;
 }
 
 /* What outlasts a link. The rest was reset when that ended. */

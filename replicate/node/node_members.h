@@ -18,6 +18,9 @@ node_set node_voters(const struct node *node);
 unsigned node_quorum(const struct node *node);
 /* Those that vote or are about to, and keep their vote. Only they are given the world. */
 node_set node_wanted_voters(const struct node *node);
+/* Those that never run the world, and whether this node is one. */
+node_set node_witnesses(const struct node *node);
+bool node_is_witness(const struct node *node);
 /* Is there no other node that could lead, and so give this one its data again? */
 bool node_is_sole_voter(const struct node *node);
 
@@ -29,7 +32,8 @@ enum absent_voter {
     ABSENT_AS_LAST_OR_ALL,
 };
 
-/* The capabilities (consensus/release_hello.h) that this node and all peers have. */
+/* The capabilities (consensus/release_hello.h) that this node and all peers have. A witness needs
+ * only those for storing the world. */
 uint32_t node_common_capabilities(const struct node *node, enum absent_voter absent);
 /* May the short timers of consensus/timers.h apply? */
 bool node_all_are_dedicated(const struct node *node);

@@ -29,6 +29,9 @@ const char *node_move_refusal(const struct node *node, uint64_t target)
     if (target > MACHINE_PEERS_MAX || !node_set_has(node_members(node), (unsigned)target)) {
         return "there is no such node";
     }
+    if (node_set_has(node_witnesses(node), (unsigned)target)) {
+        return "that node is a witness, and never runs the world";
+    }
     if (node_set_has(node_wanted_voters(node), (unsigned)target)) {
         return NULL;
     }

@@ -269,7 +269,8 @@ void node_paging_tick(struct node *node)
     struct node_paging *paging = &node->paging;
     const uint64_t now_ns = node_now_ns(node);
     uint32_t page;
-    world_paging_set_quota(node->world, catchup_write_quota(node->catchup));
+    world_paging_set_quota(node->world,
+                           catchup_write_quota(node->catchup, node_wanted_voters(node)));
     world_paging_tick(node->world, now_ns);
     const enum status failure = world_paging_failure(node->world, &page);
     if (failure != STATUS_OK) {

@@ -37,7 +37,7 @@ static void forgive(struct placement_backoff *backoff, uint64_t now_ns)
 
 static bool is_avoided(const struct node *node, unsigned number)
 {
-    return node->roster.head.nodes[number - 1].lead == ROSTER_LEAD_AVOID;
+    return node->roster.head.nodes[number - 1].lead >= ROSTER_LEAD_AVOID;
 }
 
 static bool is_preferred(const struct node *node, unsigned number)
@@ -95,7 +95,7 @@ static uint64_t rank_of(const struct node *node, unsigned peer)
 {
     struct group_member_facts member;
     group_member(node->group, peer, &member);
-    if (!node_set_has(node_wanted_voters(node), peer) || !member.link ||
+    if (!node_set_has(node_wanted_voters(node) & ~node_witnesses(node), peer) || !member.link ||
         member.role != DISK_ROLE_VOTER || !member.image_there || node_disk_unwell(node, peer)) {
         return 0;
     }
@@ -241,6 +241,27 @@ static void leave_to_another(struct node *node)
     }
 }
 
+/* The voters take turns, so that one which fails to take over cannot block the others. */
+static void pass_leadership_on(struct node *node)
+{
+    struct group_facts group;
+    group_facts(node->group, &group);
+    node_set heirs = 0;
+    FOR_EACH_NODE (peer, group.role == GROUP_LEADER ? node_voters(node) : 0) {
+        struct group_member_facts member;
+        group_member(node->group, peer, &member);
+        heirs |=
+            member.image_there && member.match_index == group.last_index ? node_set_of(peer) : 0;
+    }
+    heirs &= ~node_witnesses(node);
+    const unsigned next = node_set_next(heirs, node->placement.offered);
+    const unsigned heir = next != 0 ? next : node_set_next(heirs, 0);
+    if (heir != 0 && group_give_way(node->group, heir) == STATUS_OK) {
+        node->placement.offered = heir;
+        node_log(node, LOG_INFO, "this witness offers the leadership to node %u", heir);
+    }
+}
+
 void node_placement_review(struct node *node)
 {
     struct node_placement *placement = &node->placement;
@@ -260,6 +281,8 @@ void node_placement_review(struct node *node)
     const char *advantage = advantage_of(node, target);
     if (successor != 0) {
         (void)hand_over(node, target, LOG_INFO, "remains a voter");
+    } else if (node_is_witness(node)) {
+        (void)hand_over(node, target, LOG_INFO, "is no witness");
     } else if (advantage != NULL) {
         if (hand_over(node, target, LOG_WARNING, advantage) &&
             node->disk_health == DISK_HEALTH_OK) {
@@ -326,8 +349,8 @@ static bool is_last_choice(const struct node *node)
 {
     const unsigned self = node->boot->node_number;
     const node_set wanted = node_wanted_voters(node);
-    bool has_better = false;
-    FOR_EACH_NODE (voter, wanted & node_voters(node)) {
+    bool has_better = node_is_witness(node);
+    FOR_EACH_NODE (voter, wanted & node_voters(node) & ~node_witnesses(node)) {
         has_better |=
             !node_set_has(wanted, self) || (is_avoided(node, self) && !is_avoided(node, voter));
     }
@@ -372,7 +395,9 @@ void node_placement_tick(struct node *node)
     if (now_ns - node->placement.looked_ns >= LOOK_MS * MS_NS) {
         look(node, now_ns);
     }
-    if (node->soundness.is_unsound && node->leading && !world_hosting(node->world)) {
+    if (node_is_witness(node) && !world_hosting(node->world)) {
+        pass_leadership_on(node);
+    } else if (node->soundness.is_unsound && node->leading && !world_hosting(node->world)) {
         node_placement_review(node);
     }
     const bool lacks_gateway =

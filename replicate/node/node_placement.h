@@ -2,6 +2,7 @@
  *
  *   the leader                       hands the world over
  *   is to lose its vote              at once
+ *   has become a witness             at once
  *   has a silent disk                at once
  *   is unsound (node_soundness.h)    at once; and for no later row to an unsound node
  *   has a slow disk                  at once
@@ -13,7 +14,10 @@
  * A later row never undoes an earlier one, so the world does not move back. Each move for gateway
  * or distance doubles both numbers on that node, and each hour without one halves them. Likewise,
  * each short term of a preferred leader doubles the last number on all nodes. The owner's choice of
- * a node suspends the last three rows while that node leads. */
+ * a node suspends the last three rows while that node leads.
+ *
+ * A witness that is elected does not resume the world. It passes the leadership to the first voter
+ * that has its whole log and is no witness, whatever else speaks against that one. */
 #ifndef EIDOLON_REPLICATE_NODE_PLACEMENT_H
 #define EIDOLON_REPLICATE_NODE_PLACEMENT_H
 
@@ -42,14 +46,16 @@ struct node_placement {
     unsigned leader, former_leader; /* 0: none is known */
     uint64_t leader_since_ns;
     uint64_t fit_ns[MACHINE_PEERS_MAX + 1]; /* for how long each peer could have led as well */
+    unsigned offered;                       /* who was last offered a witness's leadership */
     unsigned attempts;                      /* for soundness or preference, in this term */
     uint64_t attempt_ns;                    /* the next one is not before this */
     uint64_t retry_ns;                      /* no handover begins before this */
 };
 
-/* The best voter to hand the world to. It must have a healthy disk and a nearly current copy of the
- * world. Preferred, in order: it is sound, it reaches the gateway, its link does not flap, it is
- * not avoided, it is near a majority, it is preferred, its log is longest. 0: there is none. */
+/* The best voter to hand the world to. It must be no witness, and have a healthy disk and a nearly
+ * current copy of the world. Preferred, in order: it is sound, it reaches the gateway, its link
+ * does not flap, it is not avoided, it is near a majority, it is preferred, its log is longest.
+ * 0: there is none. */
 unsigned node_best_target(const struct node *node);
 
 /* Pass the leadership to that voter without draining the world, also before this node has resumed

@@ -54,7 +54,7 @@ bool node_soundness_is_heir(const struct node *node, unsigned peer)
 
 static node_set other_voters(const struct node *node)
 {
-    return node_peers(node) & node_voters(node) & node_wanted_voters(node);
+    return node_peers(node) & node_voters(node) & node_wanted_voters(node) & ~node_witnesses(node);
 }
 
 bool node_soundness_stands_late(const struct node *node)

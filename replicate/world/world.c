@@ -149,7 +149,8 @@ const char *world_processor_lacks(const struct machine *machine, uint32_t abi)
 /* A machine that cannot run a world's programs must not take it over. */
 static bool is_served(const struct world *world, const struct world_record *record)
 {
-    return world_processor_lacks(world->machine, record->abi_version) == NULL;
+    return world_processor_lacks(world->machine, record->abi_version) == NULL ||
+           (world->ops.only_stores != NULL && world->ops.only_stores(world->ops.context));
 }
 
 enum status world_load(struct world *world, const struct world_record *record, uint64_t epoch, uint64_t digest)

@@ -47,6 +47,8 @@ struct world_ops {
     image_before_change_fn *before_change;
     /* Could every node of the cluster take over a world that speaks this ABI? One is born only then. NULL: each could. */
     bool (*all_serve)(void *context, uint32_t abi);
+    /* Will this node never run the world, so that any processor will do? NULL: it may. */
+    bool (*only_stores)(void *context);
     /* The time for a new world's wall clock; unchanged if no node has one. False: most nodes have
      * not reported theirs yet, and the first boot waits. NULL: the clock is set later. */
     bool (*first_time)(void *context, uint64_t *wall_ns);

@@ -52,6 +52,17 @@ DEFECTS = [
         "tail->complete_ms = asked_ms - view->age_ms;", "tail->complete_ms = asked_ms;", "follow"),
     own("lagging_node_is_current", "consensus/group_behind.c",
         " && group->applied_index >= group->current.awaited_index", "", "follow", "follow:5"),
+    # -- a witness --
+    own("witness_resumes", "replicate/node/node_features.c", "return !node_is_witness(node) && ",
+        "return ", "witness:3:1"),
+    own("witness_keeps_leading", "replicate/node/node_placement.c",
+        "heirs &= ~node_witnesses(node);", "heirs = 0;", "witness:3:1"),
+    own("needed_node_stands_late", "consensus/group_election.c",
+        "election->needed_until_ns = until_ns;", "", "witness:3:1"),
+    own("late_read_brings_no_probe", "replicate/node/disk/watch.c",
+        "} else if (!begin_read(watch)) {", "} else if (watch->is_reading) {\n"
+        "watch->read_due_ns = watch->next_ns = now_ns(watch) + DISK_WATCH_MS * MS_NS;\n"
+        "} else if (!begin_read(watch)) {", "half-dead"),
     # -- the timers of dedicated nodes --
     own("timeout_is_not_capped", "consensus/timers.c", "larger(TIMERS_CAP_MS, ", "larger(wanted_ms, ",
         "pauses:3:1"),

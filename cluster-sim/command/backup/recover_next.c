@@ -76,10 +76,17 @@ static int generate_secrets(const struct cluster *cluster, const struct recovery
     return error;
 }
 
-/* The survivor votes from the start. If it is a spare, it takes the place of a lost voter. */
+/* The survivor votes from the start. If it is a spare, it takes the place of a lost voter. A
+ * witness would keep the world waiting for the other nodes. */
 static void promote_survivor(struct roster_head *head, const struct recovery *recovery)
 {
     struct roster_node *survivor = &head->nodes[recovery->survivors.node - 1];
+    if (survivor->lead == ROSTER_LEAD_NEVER) {
+        survivor->lead = ROSTER_LEAD_AVOID;
+        progress("node %u is a witness no longer, so that it can run the world; when the others "
+                 "are back, give it `node set --lead never` again",
+                 recovery->survivors.node);
+    }
     FOR_EACH_NODE (node, roster_with_role(head, ROSTER_VOTER)) {
         if (survivor->role == ROSTER_SPARE && recovery->absent[node]) {
             survivor->role = ROSTER_VOTER;

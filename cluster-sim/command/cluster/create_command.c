@@ -50,6 +50,11 @@ const struct command_option hosts_option = {
     .help = "run one node on each of these hosts, as in a,b,root@c; `migrate` and the options "
             "below require it",
     .fallback = "a new cluster has all nodes here"};
+const struct command_option witness_option = {
+    "--witness", "HOST",
+    .help = "a further host, whose node stores and votes with the least RAM, and never runs the "
+            "world",
+    .fallback = "none"};
 const struct command_option world_address_option = {
     "--world-address", "ADDRESS",
     .help = "a free IPv4 address on the hosts' network, as in 192.168.1.100/24 (required with "
@@ -77,6 +82,7 @@ enum outcome create_take_place(const struct arguments *arguments, struct create_
 {
     const struct hosts_options texts = {
         .hosts = arguments_option(arguments, &hosts_option),
+        .witness = arguments_option(arguments, &witness_option),
         .world_address = arguments_option(arguments, &world_address_option),
         .gateway = arguments_option(arguments, &gateway_option),
         .resolver = arguments_option(arguments, &resolver_option),

@@ -16,11 +16,12 @@ MUST_CHECK enum outcome create_explain_place(enum outcome outcome,
                                              const struct create_options *place);
 
 /* Where the nodes run. */
-extern const struct command_option accel_option, hosts_option, world_address_option, gateway_option,
-    resolver_option, vlan_option, mtu_option, node_macs_only_option, agent_port_option;
-#define PLACE_OPTIONS                                                                       \
-    &accel_option, &hosts_option, &world_address_option, &gateway_option, &resolver_option, \
-        &vlan_option, &mtu_option, &node_macs_only_option, &agent_port_option
+extern const struct command_option accel_option, hosts_option, witness_option, world_address_option,
+    gateway_option, resolver_option, vlan_option, mtu_option, node_macs_only_option,
+    agent_port_option;
+#define PLACE_OPTIONS                                                                      \
+    &accel_option, &hosts_option, &witness_option, &world_address_option, &gateway_option, \
+        &resolver_option, &vlan_option, &mtu_option, &node_macs_only_option, &agent_port_option
 
 extern const struct command cmd_create;
 

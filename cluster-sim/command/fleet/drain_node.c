@@ -56,8 +56,10 @@ static bool is_stopped(unsigned node)
 /* The best of the other voters that can run the world. 0: there is none. */
 static unsigned find_successor(const struct cluster *cluster, unsigned node)
 {
-    static const unsigned ranks[] = {
-        [ROSTER_LEAD_AVOID] = 1, [ROSTER_LEAD_ANY] = 2, [ROSTER_LEAD_PREFER] = 3};
+    static const unsigned ranks[] = {[ROSTER_LEAD_NEVER] = 0,
+                                     [ROSTER_LEAD_AVOID] = 1,
+                                     [ROSTER_LEAD_ANY] = 2,
+                                     [ROSTER_LEAD_PREFER] = 3};
     unsigned best = 0, best_rank = 0;
     FOR_EACH_NODE (other, status_voters(cluster, &status) & ~node_set_of(node)) {
         const unsigned rank = ranks[cluster->member[other - 1].lead];

@@ -152,7 +152,7 @@ static enum outcome replace(struct cluster *cluster, const struct create_options
 static enum outcome check_resumable(const struct cluster *cluster, struct hosts wanted)
 {
     wanted.agent_port = wanted.is_port_fixed != 0 ? wanted.agent_port : cluster->hosts.agent_port;
-    wanted.is_port_fixed = 0;
+    wanted.is_port_fixed = wanted.has_witness = 0;
     if (access(MIGRATION_LOCAL, F_OK) == 0 &&
         memcmp(&wanted, &cluster->hosts, sizeof wanted) == 0) {
         return OUTCOME_OK;

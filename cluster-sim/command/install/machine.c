@@ -249,7 +249,9 @@ static enum outcome write_new_disk(struct job *job, const struct disk_info **wri
     if (!options->force) {
         TRY(refuse_risks(job, disk));
     }
-    target_compare_processors(&job->machine, job->cluster, &job->status);
+    if (!node_set_has(cluster_witnesses(job->cluster), job->node)) {
+        target_compare_processors(&job->machine, job->cluster, &job->status);
+    }
     if (job->before_write != NULL) {
         TRY(job->before_write(job->cluster, &job->status, job->node));
     }

@@ -107,7 +107,7 @@ enum outcome target_check(const struct installer_machine *machine, const struct 
     if (lacks[0] == '\0' && cluster->cpu_level == BOOT_CPU_V3 && !machine->has_cpu_v3) {
         lacks = "x86-64-v3";
     }
-    if (lacks[0] != '\0') {
+    if (lacks[0] != '\0' && !node_set_has(cluster_witnesses(cluster), node)) {
         return outcome_fail(OUTCOME_FAILED,
                             "the machine's processor lacks %s, which this world needs; use another "
                             "machine (see docs/devices.md)",
@@ -146,7 +146,7 @@ void target_compare_processors(const struct installer_machine *machine,
 {
     const bool has_avx = cluster->cpu_level == BOOT_CPU_V3;
     const uint64_t own = cpu_features_usable(machine->cpu_features, has_avx);
-    FOR_EACH_NODE (node, cluster->members) {
+    FOR_EACH_NODE (node, cluster->members & ~cluster_witnesses(cluster)) {
         const uint64_t other = cpu_features_usable(status->nodes[node].cpu_features, has_avx);
         if (other != 0 && other != own) {
             progress("warning: this processor differs from that of node %u; once the world has "

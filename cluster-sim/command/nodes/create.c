@@ -17,7 +17,9 @@
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/member_settings.h"
 #include "cluster-sim/command/state/registry.h"
+#include "cluster-sim/command/state/roster_file.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/state/ssh_keys.h"
 #include "replicate/agent/member.h"
@@ -112,6 +114,30 @@ int create_bundles(const struct cluster *cluster)
     return error;
 }
 
+/* Only a roster can name a witness, so such a cluster begins with one. Returns as fill_folder. */
+static int name_witness(struct cluster *cluster, struct cluster_secrets *secrets)
+{
+    static struct roster roster;
+    const struct boot_config boot = {.node_count = cluster_size(cluster)};
+    const unsigned at = boot.node_count - 1;
+    struct roster_draft draft = {.head = {0}};
+    struct member_settings settings = {.other = ""};
+    roster_initial(&draft.head, &boot, secrets->ssh.owner_key);
+    FOR_EACH_NODE (node, cluster->members) {
+        text_copy(settings.nodes[node - 1].host, sizeof settings.nodes[0].host,
+                  cluster->hosts.names[node - 1]);
+    }
+    draft.head.nodes[at].lead = ROSTER_LEAD_NEVER;
+    settings.nodes[at].memory_mib = sizes_memory_mib_least(cluster);
+    settings.nodes[at].cores = cluster_cores(cluster) > 1 ? 1 : 0;
+    int error = member_settings_format(&settings, draft.secrets.settings) ? 0 : ENAMETOOLONG;
+    if (error == 0 && roster_file_found(cluster, secrets, &draft, &roster) != OUTCOME_OK) {
+        error = ECANCELED;
+    }
+    explicit_bzero(&draft, sizeof draft);
+    return error == 0 ? file_write(ROSTER_FILE, &roster, sizeof roster) : error;
+}
+
 /* Write all files of `cluster` below the fresh folder `building`. ECANCELED: said already why not. */
 static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets, const struct create_options *options, const char *building)
 {
@@ -130,6 +156,9 @@ static int fill_folder(struct cluster *cluster, struct cluster_secrets *secrets,
     }
     if (error == 0) {
         error = heritage == NULL ? ssh_keys_draw(cluster, &secrets->ssh) : heritage->keys(heritage->context, cluster, secrets);
+    }
+    if (error == 0 && options->hosts.has_witness != 0) {
+        error = name_witness(cluster, secrets);
     }
     FOR_EACH_NODE (node, cluster->members) {
         if (error != 0) {

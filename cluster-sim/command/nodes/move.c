@@ -100,7 +100,8 @@ static bool is_unsound(unsigned node)
 /* A voter other than `except` that can run the world, and computes right results. 0: none. */
 static unsigned find_sound(const struct cluster *cluster, unsigned except)
 {
-    FOR_EACH_NODE (node, status_voters(cluster, &status) & ~cluster->leaving) {
+    const node_set voters = status_voters(cluster, &status) & ~cluster->leaving;
+    FOR_EACH_NODE (node, voters & ~cluster_witnesses(cluster)) {
         const struct node_status *about = &status.nodes[node];
         if (node != except && about->answered && about->state == NODE_UP &&
             about->missing_features[0] == 0 && !is_unsound(node)) {

@@ -7,6 +7,9 @@
 
 #include "cluster-sim/command/nodes/status/status.h"
 
+/* The first that accepts a roster with a witness. */
+#define RELEASE_WITH_WITNESS "0.18.0"
+
 /* Is it before the previous release? An empty text is unknown, and is not. */
 bool release_is_too_old(const char *release);
 

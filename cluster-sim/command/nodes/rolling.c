@@ -80,7 +80,8 @@ static bool is_healthy(const struct rolling *rolling)
 /* Another node that can run the world; 0: there is none. */
 static unsigned find_heir(const struct rolling *rolling, unsigned node)
 {
-    FOR_EACH_NODE (heir, status_voters(rolling->cluster, rolling->status)) {
+    const node_set voters = status_voters(rolling->cluster, rolling->status);
+    FOR_EACH_NODE (heir, voters & ~cluster_witnesses(rolling->cluster)) {
         if (heir != node && rolling->status->nodes[heir].need != NEED_FEATURES) {
             return heir;
         }
@@ -96,11 +97,7 @@ static bool can_switch_over(const struct rolling *rolling, unsigned node)
 /* Then the world may return to a leader that it has left. So that one hands it over as it stops. */
 static bool has_preferences(const struct cluster *cluster)
 {
-    bool has_any = false;
-    FOR_EACH_NODE (node, cluster->members) {
-        has_any |= cluster->member[node - 1].lead != ROSTER_LEAD_ANY;
-    }
-    return has_any;
+    return cluster_with_lead(cluster, ROSTER_LEAD_ANY) != cluster->members;
 }
 
 bool rolling_is_drained(const struct cluster_status *status, unsigned node)

@@ -41,6 +41,7 @@
 #include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/hosts.h"
+#include "include/disk/roster.h"
 #include "include/node_set.h"
 
 enum { CLUSTER_ID_BYTES = 16, NODE_PATH_BYTES = 64 };
@@ -96,6 +97,21 @@ static inline unsigned cluster_first_node(const struct cluster *cluster)
 static inline node_set cluster_voters(const struct cluster *cluster)
 {
     return cluster->members & ~cluster->spares & ~cluster->leaving;
+}
+
+static inline node_set cluster_with_lead(const struct cluster *cluster, enum roster_lead lead)
+{
+    node_set nodes = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        nodes |= cluster->member[node - 1].lead == lead ? node_set_of(node) : 0;
+    }
+    return nodes;
+}
+
+/* The nodes that never run the world. */
+static inline node_set cluster_witnesses(const struct cluster *cluster)
+{
+    return cluster_with_lead(cluster, ROSTER_LEAD_NEVER);
 }
 
 /* How many voters are a majority. */

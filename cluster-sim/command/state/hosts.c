@@ -165,14 +165,21 @@ bool hosts_is_name(const char *name)
            strlen(name) < COMMAND_HOST_NAME_BYTES_MAX;
 }
 
-static enum outcome parse_names(const char *text, struct hosts *hosts)
+/* `witness` may be NULL. */
+static enum outcome parse_names(const char *text, const char *witness, struct hosts *hosts)
 {
     char copy[COMMAND_NODES_MAX * COMMAND_HOST_NAME_BYTES_MAX + 1];
-    if (strlen(text) >= sizeof copy) {
+    if (witness != NULL && !hosts_is_name(witness)) {
+        return outcome_fail(OUTCOME_USAGE,
+                            "`%s` is not a valid host: --witness takes one name or address",
+                            witness);
+    }
+    hosts->has_witness = witness != NULL;
+    if (snprintf(copy, sizeof copy, "%s%s%s", text, witness != NULL ? "," : "",
+                 witness != NULL ? witness : "") >= (int)sizeof copy) {
         return outcome_fail(OUTCOME_USAGE, "--hosts takes 1, 3 or 5 names of less than %d letters",
                             COMMAND_HOST_NAME_BYTES_MAX);
     }
-    text_copy(copy, sizeof copy, text);
     char *rest = copy;
     for (char *name = strsep(&rest, ","); name != NULL; name = strsep(&rest, ",")) {
         if (hosts->count == COMMAND_NODES_MAX) {
@@ -187,15 +194,17 @@ static enum outcome parse_names(const char *text, struct hosts *hosts)
         for (unsigned at = 0; at < hosts->count; at++) {
             if (strcmp(hosts_address_of(hosts->names[at]), hosts_address_of(name)) == 0) {
                 return outcome_fail(OUTCOME_USAGE,
-                                    "%s is named twice in --hosts; two nodes on one machine would "
-                                    "die together",
-                                    hosts_address_of(name));
+                                    "%s is named twice in --hosts%s; two nodes on one machine "
+                                    "would die together",
+                                    hosts_address_of(name),
+                                    witness != NULL ? " and --witness" : "");
             }
         }
         text_copy(hosts->names[hosts->count++], COMMAND_HOST_NAME_BYTES_MAX, name);
     }
     if (hosts->count != 1 && hosts->count != 3 && hosts->count != 5) {
-        return outcome_fail(OUTCOME_USAGE, "a cluster has 1, 3 or 5 hosts, not %u", hosts->count);
+        return outcome_fail(OUTCOME_USAGE, "a cluster has 1, 3 or 5 hosts, not %u%s", hosts->count,
+                            witness != NULL ? ", and the witness is one of them" : "");
     }
     return OUTCOME_OK;
 }
@@ -282,6 +291,7 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
     const struct {
         const char *name, *value;
     } further[] = {
+        {"--witness", options->witness},
         {"--world-address", options->world_address},
         {"--gateway", options->gateway},
         {"--resolver", options->resolver},
@@ -300,7 +310,7 @@ enum outcome hosts_parse(const struct hosts_options *options, struct hosts *host
         }
     }
     if (options->hosts != NULL) {
-        TRY(parse_names(options->hosts, &found));
+        TRY(parse_names(options->hosts, options->witness, &found));
         TRY(parse_addresses(options, &found));
         TRY(parse_numbers(options, &found));
         TRY(hosts_parse_vlan(&found, options->vlan != NULL ? options->vlan : "none"));

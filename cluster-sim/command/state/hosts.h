@@ -30,13 +30,14 @@ struct hosts {
     unsigned node_macs_only; /* 1: the world sends from its node's MAC address */
     unsigned agent_port;     /* of each host, where its agent listens */
     unsigned is_port_fixed;  /* 1: the options named it; not stored in DIR/cluster */
+    unsigned has_witness;    /* 1: the options make the last host one; likewise */
     struct vlan vlan;
     unsigned reach; /* enum hosts_reach; the only field that a local cluster uses */
 };
 
 /* The unparsed options of `create`; NULL: not given. */
 struct hosts_options {
-    const char *hosts, *world_address, *gateway, *resolver, *mtu, *agent_port, *vlan;
+    const char *hosts, *witness, *world_address, *gateway, *resolver, *mtu, *agent_port, *vlan;
     bool node_macs_only;
 };
 

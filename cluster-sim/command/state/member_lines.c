@@ -6,9 +6,6 @@
 #include "cluster-sim/command/base/file.h"
 #include "include/abi/cores.h"
 
-static const char *const leads[] = {
-    [ROSTER_LEAD_ANY] = "any", [ROSTER_LEAD_PREFER] = "prefer", [ROSTER_LEAD_AVOID] = "avoid"};
-
 const char *member_role_name(const struct cluster *cluster, unsigned node)
 {
     return node_set_has(cluster->leaving, node)  ? "leaving"
@@ -18,7 +15,16 @@ const char *member_role_name(const struct cluster *cluster, unsigned node)
 
 const char *member_lead_name(const struct cluster *cluster, unsigned node)
 {
-    return leads[cluster->member[node - 1].lead];
+    return roster_lead_name(cluster->member[node - 1].lead);
+}
+
+uint8_t member_lead_parse(const char *word)
+{
+    uint8_t lead = word != NULL ? ROSTER_LEAD_NEVER : ROSTER_LEAD_ANY;
+    while (lead != ROSTER_LEAD_ANY && strcmp(word, roster_lead_name(lead)) != 0) {
+        lead--;
+    }
+    return lead;
 }
 
 bool member_lines_parse(struct cluster *cluster, const char *value)
@@ -42,9 +48,7 @@ bool member_lines_parse(struct cluster *cluster, const char *value)
         text_copy(cluster->hosts.names[node - 1], COMMAND_HOST_NAME_BYTES_MAX, host);
         cluster->hosts.count++;
     }
-    while (member.lead < ROSTER_LEAD_AVOID && strcmp(lead, leads[member.lead]) != 0) {
-        member.lead++;
-    }
+    member.lead = member_lead_parse(lead);
     cluster->member[node - 1] = member;
     cluster->members |= node_set_of(node);
     cluster->spares |= strcmp(role, "spare") == 0 ? node_set_of(node) : 0;

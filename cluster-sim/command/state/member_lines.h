@@ -12,9 +12,11 @@
 
 enum { MEMBER_LINES_BYTES_MAX = 32 + COMMAND_NODES_MAX * (80 + COMMAND_HOST_NAME_BYTES_MAX) };
 
-/* `voter`, `spare` or `leaving`, and `any`, `prefer` or `avoid`, for a member. */
+/* `voter`, `spare` or `leaving`, and `any`, `prefer`, `avoid` or `never`, for a member. */
 const char *member_role_name(const struct cluster *cluster, unsigned node);
 const char *member_lead_name(const struct cluster *cluster, unsigned node);
+/* The enum roster_lead of that name; of NULL or any other word, ROSTER_LEAD_ANY. */
+uint8_t member_lead_parse(const char *word);
 
 /* Add the member that the rest of a `member` line describes. False: invalid, or repeated. */
 MUST_CHECK bool member_lines_parse(struct cluster *cluster, const char *value);

@@ -138,6 +138,11 @@ static bool is_disk_ok(const struct node_status *node)
            (node->disk_health[0] == 0 || strcmp(node->disk_health, "ok") == 0);
 }
 
+static struct status_value per_day(const struct node_status *node, uint64_t count)
+{
+    return number(status_store_per_day(count, node->uptime_ms), node->store.has_writes);
+}
+
 struct status_fields status_node_fields(const struct cluster *cluster,
                                         const struct cluster_status *status, unsigned id)
 {
@@ -219,6 +224,14 @@ struct status_fields status_node_fields(const struct cluster *cluster,
          "Damaged blocks that the node could not repair."},
         {"damaged_blocks", number(store->damaged, store->has_store), "eidolon_node_damaged_blocks",
          "Blocks that are damaged now, and have no good copy."},
+        {"written_bytes", number(store->written_bytes, store->has_writes),
+         "eidolon_node_written_bytes_total", "Bytes that the node has written to its disk."},
+        {"flushes", number(store->flushes, store->has_writes), "eidolon_node_flushes_total",
+         "Flushes of the node's disk."},
+        {"written_bytes_per_day", per_day(node, store->written_bytes),
+         "eidolon_node_written_bytes_per_day", "Bytes written in a day, on average."},
+        {"flushes_per_day", per_day(node, store->flushes), "eidolon_node_flushes_per_day",
+         "Flushes in a day, on average."},
         {"catchup_done_bytes", number(store->catchup_done * ABI_PAGE_BYTES, catches_up)},
         {"catchup_left_bytes", number(store->catchup_left * ABI_PAGE_BYTES, catches_up)},
         {"catchup_left_ms", duration(left_ms, has_estimate)},

@@ -21,15 +21,6 @@ static void print_set(const char *name, node_set nodes)
     }
 }
 
-static node_set with_lead(const struct cluster *cluster, enum roster_lead lead)
-{
-    node_set nodes = 0;
-    FOR_EACH_NODE (node, cluster->members) {
-        nodes |= cluster->member[node - 1].lead == lead ? node_set_of(node) : 0;
-    }
-    return nodes;
-}
-
 void status_print_members(const struct cluster *cluster, const struct cluster_status *status)
 {
     const uint64_t generation = status_generation(cluster, status);
@@ -42,7 +33,8 @@ void status_print_members(const struct cluster *cluster, const struct cluster_st
     print_set("spare", spares);
     print_set("joining", cluster->members & ~(voters | spares | cluster->leaving));
     print_set("leaving", cluster->leaving);
-    print_set("preferred as leader", with_lead(cluster, ROSTER_LEAD_PREFER));
-    print_set("avoided as leader", with_lead(cluster, ROSTER_LEAD_AVOID));
+    print_set("preferred as leader", cluster_with_lead(cluster, ROSTER_LEAD_PREFER));
+    print_set("avoided as leader", cluster_with_lead(cluster, ROSTER_LEAD_AVOID));
+    print_set("witness", cluster_witnesses(cluster));
     printf("\n");
 }

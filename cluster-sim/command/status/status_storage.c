@@ -68,6 +68,27 @@ static void print_slow_disks(const struct cluster *cluster, const struct cluster
     }
 }
 
+/* Of the node that has run longest: the others' averages have more of their start. */
+static void print_writes(const struct cluster *cluster, const struct cluster_status *status)
+{
+    char bytes[AMOUNT_BYTES], time[AMOUNT_BYTES];
+    unsigned oldest = 0;
+    FOR_EACH_NODE (node, cluster->members) {
+        const struct node_status *about = &status->nodes[node];
+        if (about->store.has_writes && about->uptime_ms > status->nodes[oldest].uptime_ms) {
+            oldest = node;
+        }
+    }
+    const struct node_store *store = &status->nodes[oldest].store;
+    const uint64_t uptime_ms = status->nodes[oldest].uptime_ms;
+    if (oldest != 0) {
+        printf("disk writes: %s and %llu flushes a day, by the last %s of node %u\n",
+               amount_of_bytes(status_store_per_day(store->written_bytes, uptime_ms), bytes),
+               (unsigned long long)status_store_per_day(store->flushes, uptime_ms),
+               amount_of_time(uptime_ms, time), oldest);
+    }
+}
+
 void status_print_storage(const struct cluster *cluster, const struct cluster_status *status)
 {
     const struct world_copies copies = status_store_copies(cluster, status);
@@ -76,6 +97,7 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
         print_size(cluster, &status->nodes[status->host]);
     }
     print_slow_disks(cluster, status);
+    print_writes(cluster, status);
     print_scrub(cluster, status);
     print_time_if_known("last backup", status->backup_ms);
     status_follow_print(status);

@@ -100,10 +100,15 @@ static bool would_go_online(const struct cluster *cluster, const char *kernel)
            kernel_lacks_offline(kernel);
 }
 
+static bool would_refuse_roster(const struct cluster *cluster, const char *kernel)
+{
+    return cluster_witnesses(cluster) != 0 && kernel_is_before(kernel, RELEASE_WITH_WITNESS);
+}
+
 static bool may_return_to(const struct cluster *cluster, const char *kernel)
 {
     return access(kernel, R_OK) == 0 && !kernel_is_before(kernel, RELEASE_PREVIOUS_TEXT) &&
-           !would_go_online(cluster, kernel);
+           !would_go_online(cluster, kernel) && !would_refuse_roster(cluster, kernel);
 }
 
 /* Keep what the nodes run that do not have the new kernel yet: the way back. */
@@ -240,6 +245,13 @@ static enum outcome check_kernel(const struct cluster *cluster, const char *path
                             "upgrade refused: releases before 0.18 cannot keep a clone offline; "
                             "nothing was changed; to connect it: %s network set %s --online",
                             command_name(), cluster->shown);
+    }
+    if (would_refuse_roster(cluster, KERNEL_NEXT)) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "upgrade refused: releases before " RELEASE_WITH_WITNESS " have no "
+                            "witness; nothing was changed; first: %s node set %s %u --lead avoid",
+                            command_name(), cluster->shown,
+                            node_set_next(cluster_witnesses(cluster), 0));
     }
     return OUTCOME_OK;
 }

@@ -127,7 +127,9 @@ static void judge(struct node *node)
         [DISK_HEALTH_SILENT] = "does not answer",
         [DISK_HEALTH_REFUSING] = "reports errors; where it is a file, is the host's disk full?",
     };
-    uint64_t others_ns = has_started(node) ? node_disk_others_ns(node) : 0;
+    /* A witness has no world to give away, and may well have a cheap disk. */
+    const bool compares = has_started(node) && !node_is_witness(node);
+    uint64_t others_ns = compares ? node_disk_others_ns(node) : 0;
     enum disk_health health = disk_watch_health(&node->disk_watch, others_ns);
     if (health != node->disk_health) {
         node_event(node, health == DISK_HEALTH_OK ? LOG_INFO : LOG_ERROR, EVENT_DISK,
@@ -143,9 +145,16 @@ static void judge(struct node *node)
 /* Runs in each turn of the loop. What the others report counts from the next look of our own. */
 void node_disk_health_tick(struct node *node)
 {
+    if (group_unwritten_ns(node->group) >= disk_watch_late_ns(&node->disk_watch)) {
+        disk_watch_doubt(&node->disk_watch);
+    }
     if (disk_watch_tick(&node->disk_watch)) {
         judge(node);
         judge_lag(node);
+        if (node->disk_health != DISK_HEALTH_OK || !has_started(node) ||
+            node_condition_is_raised(node, CONDITION_DISK_SLOW)) {
+            disk_watch_doubt(&node->disk_watch);
+        }
     }
     if (node_now_ns(node) - node->disk_told_ns >= DISK_WATCH_MS * MS_NS) {
         report(node);

@@ -15,11 +15,31 @@ static uint64_t now_ns(const struct disk_watch *watch)
 
 enum status disk_watch_create(struct disk_watch *watch, const struct machine *machine)
 {
-    *watch = (struct disk_watch){.machine = machine};
+    *watch = (struct disk_watch){.machine = machine, .read_due_ns = UINT64_MAX};
     awake_begin(&watch->awake, machine->now_ns(machine->context), LOOK_MS * MS_NS);
-    watch->block = machine->reserve(machine->context, DISK_BLOCK_BYTES, DISK_BLOCK_BYTES);
+    watch->block = machine->reserve(machine->context, 2ull * DISK_BLOCK_BYTES, DISK_BLOCK_BYTES);
     watch->next_ns = machine->now_ns(machine->context) + DISK_WATCH_MS * MS_NS;
     return watch->block != NULL ? STATUS_OK : STATUS_NO_MEMORY;
+}
+
+static uint64_t shortest_ns(const struct disk_watch *watch)
+{
+    uint64_t shortest = UINT64_MAX;
+    for (uint32_t i = 0; i < DISK_WATCH_SAMPLES; i++) {
+        shortest = watch->samples[i] < shortest ? watch->samples[i] : shortest;
+    }
+    return shortest;
+}
+
+uint64_t disk_watch_late_ns(const struct disk_watch *watch)
+{
+    const uint64_t late_ns = DISK_LATE_FACTOR * shortest_ns(watch);
+    return late_ns > DISK_SLOW_MS_MIN * MS_NS ? late_ns : DISK_SLOW_MS_MIN * MS_NS;
+}
+
+void disk_watch_doubt(struct disk_watch *watch)
+{
+    watch->has_doubt = true;
 }
 
 /* What the request under way has taken, as far as this node was there to see the disk answer. */
@@ -39,7 +59,10 @@ static void ended(struct disk_watch *watch, bool refused)
         watch->at = (watch->at + 1) % DISK_WATCH_SAMPLES;
         watch->count += watch->count < DISK_WATCH_SAMPLES;
     }
+    watch->has_doubt |= refused || watch->count < DISK_WATCH_SAMPLES ||
+                        watch->waited_ns >= disk_watch_late_ns(watch);
     watch->waited_ns = 0;
+    watch->has_doubt |= disk_watch_median_ns(watch) >= disk_watch_late_ns(watch);
 }
 
 static void request_done(struct block_request *request, enum status status)
@@ -69,6 +92,9 @@ static void begin(struct disk_watch *watch)
     };
     watch->begun_ns = awake_look(&watch->awake, now_ns(watch));
     watch->waited_ns = 0;
+    watch->has_doubt = false;
+    watch->calm_until_ns = now_ns(watch) + DISK_CALM_MS * MS_NS;
+    watch->read_due_ns = UINT64_MAX;
     enum status status = watch->machine->block_submit(watch->machine->context, &watch->request);
     if (status == STATUS_OK) {
         watch->under_way = true;
@@ -76,6 +102,37 @@ static void begin(struct disk_watch *watch)
         /* A full queue is not the disk's answer: what fills it is watched by who submitted it. */
         ended(watch, status != STATUS_FULL);
     }
+}
+
+static void read_done(struct block_request *request, enum status status)
+{
+    struct disk_watch *watch = request->context;
+    watch->is_reading = false;
+    if (status == STATUS_OK && now_ns(watch) < watch->read_due_ns) {
+        watch->read_due_ns = UINT64_MAX;
+    }
+}
+
+/* Returns whether a read could take the place of a probe. */
+static bool begin_read(struct disk_watch *watch)
+{
+    if (watch->has_doubt || watch->is_reading || watch->read_due_ns != UINT64_MAX ||
+        now_ns(watch) >= watch->calm_until_ns) {
+        return false;
+    }
+    watch->read = (struct block_request){
+        .operation = BLOCK_READ,
+        .offset = (uint64_t)DISK_WATCH_BLOCK * DISK_BLOCK_BYTES,
+        .buffer = watch->block + DISK_BLOCK_BYTES,
+        .bytes = DISK_BLOCK_BYTES,
+        .done = read_done,
+        .context = watch,
+    };
+    watch->read_due_ns = now_ns(watch) + DISK_READ_MS * MS_NS;
+    watch->next_ns = now_ns(watch) + DISK_WATCH_MS * MS_NS;
+    watch->is_reading =
+        watch->machine->block_submit(watch->machine->context, &watch->read) == STATUS_OK;
+    return watch->is_reading;
 }
 
 bool disk_watch_tick(struct disk_watch *watch)
@@ -87,7 +144,7 @@ bool disk_watch_tick(struct disk_watch *watch)
     }
     if (watch->under_way) {
         look(watch);
-    } else {
+    } else if (!begin_read(watch)) {
         begin(watch);
     }
     return true;
@@ -95,7 +152,10 @@ bool disk_watch_tick(struct disk_watch *watch)
 
 uint64_t disk_watch_deadline_ns(const struct disk_watch *watch)
 {
-    return watch->under_way ? awake_look_due_ns(&watch->awake) : watch->next_ns;
+    if (watch->under_way) {
+        return awake_look_due_ns(&watch->awake);
+    }
+    return watch->read_due_ns < watch->next_ns ? watch->read_due_ns : watch->next_ns;
 }
 
 uint64_t disk_watch_median_ns(const struct disk_watch *watch)
@@ -108,15 +168,6 @@ uint64_t disk_watch_median_ns(const struct disk_watch *watch)
     }
     /* The one that waits may still be the shortest: then it says nothing yet. */
     return watch->count == 0 ? watch->waited_ns : sorted[count / 2];
-}
-
-static uint64_t shortest_ns(const struct disk_watch *watch)
-{
-    uint64_t shortest = UINT64_MAX;
-    for (uint32_t i = 0; i < DISK_WATCH_SAMPLES; i++) {
-        shortest = watch->samples[i] < shortest ? watch->samples[i] : shortest;
-    }
-    return shortest;
 }
 
 enum disk_health disk_watch_health(const struct disk_watch *watch, uint64_t others_ns)

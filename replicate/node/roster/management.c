@@ -152,7 +152,6 @@ static void report_member(const struct node *node, const struct node_answer *ans
                           unsigned number, bool is_ready, bool is_waiting)
 {
     static const char *const roles[] = {"none", "voter", "spare", "leaving"};
-    static const char *const leads[] = {"any", "prefer", "avoid"};
     const struct roster_node *wanted = &node->roster.head.nodes[number - 1];
     const bool is_self = number == node->boot->node_number;
     char generation[24] = "-";
@@ -162,7 +161,7 @@ static void report_member(const struct node *node, const struct node_answer *ans
         (void)snprintf(generation, sizeof generation, "%llu", known);
     }
     node_say(answer, "member %u wanted %s actual %s lead %s generation %s ready %d waiting %d",
-             number, roles[wanted->role], actual_role(node, number), leads[wanted->lead],
+             number, roles[wanted->role], actual_role(node, number), roster_lead_name(wanted->lead),
              generation, is_ready, is_waiting);
 }
 

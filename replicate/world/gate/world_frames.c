@@ -79,6 +79,27 @@ void world_deliver_frames(struct world *world)
     }
 }
 
+static unsigned read16(const uint8_t *at)
+{
+    return (unsigned)at[0] << 8 | at[1];
+}
+
+/* A TCP segment with ACK alone, and no data. It needs no epoch of its own: if a failover loses it,
+ * the world repeats what it had sent. Only the epoch's end depends on this, so no checksum does. */
+static bool is_bare_ack(const uint8_t *frame, size_t bytes)
+{
+    enum { IPV4 = 0x0800, IPV6 = 0x86dd, IPV6_BYTES = 40, TCP = 6, TCP_BYTES = 20, ACK = 0x10 };
+    const unsigned type = read16(frame + FRAME_BYTES_MIN - 2);
+    const uint8_t *ip = frame + FRAME_BYTES_MIN;
+    if ((type != IPV4 && type != IPV6) || bytes < FRAME_BYTES_MIN + IPV6_BYTES) {
+        return false;
+    }
+    const size_t tcp_at = type == IPV4 ? (ip[0] & 15u) * 4 : IPV6_BYTES;
+    const size_t end = type == IPV4 ? read16(ip + 2) : IPV6_BYTES + read16(ip + 4);
+    return ip[type == IPV4 ? 9 : 6] == TCP && FRAME_BYTES_MIN + tcp_at + TCP_BYTES <= bytes &&
+           ip[tcp_at + 13] == ACK && end == tcp_at + (size_t)(ip[tcp_at + 12] >> 4) * 4;
+}
+
 static void receive(struct world *world, const void *frame, size_t bytes, uint64_t age_ns)
 {
     if (world->record.life != WORLD_LIFE_RUNNING || bytes < FRAME_BYTES_MIN ||
@@ -93,7 +114,7 @@ static void receive(struct world *world, const void *frame, size_t bytes, uint64
     slot->bytes = (uint32_t)bytes;
     memcpy(slot->frame, frame, bytes);
     world->queue_bytes += record_bytes(bytes);
-    world->heard = true;
+    world->heard |= !is_bare_ack(frame, bytes);
     if (world->hosting && !world->paused) {
         world_deliver_frames(world);
     }

@@ -41,6 +41,7 @@ WIRE = {"--bridge": "NEW --bridge a/b => a/b", "--tap": "NEW --tap a/b => a/b"}
 def place_options(line, accel):
     return {"--accel": accel,
             "--hosts": f"{line} --hosts a,b => hosts, not 2",
+            "--witness": f"{line} --hosts a,b,c --witness d => the witness is one of them",
             "--world-address": f"{line} --world-address 192.0.2.100/24 => name them with --hosts",
             "--gateway": f"{line} --gateway none => name them with --hosts",
             "--resolver": f"{line} --resolver none => name them with --hosts",

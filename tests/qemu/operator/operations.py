@@ -90,7 +90,9 @@ def remove_node(operator, directory):
     if len(operator.nodes()) == 1:
         operator.must("node", "add", directory, *operator.new_hosts(1), "--spare")
         operator.status(operator.directories[-1])  # while it knows a host that answers
-    node = any_node(operator)
+    witnesses = operator.nodes(lead="never")
+    is_pair = len(operator.nodes()) == 2  # the full node cannot leave a witness alone
+    node = witnesses[0] if witnesses and is_pair else any_node(operator)
     return Change(["node", "remove", directory, node, "--yes"],
                   lambda: node not in operator.nodes())
 
@@ -111,7 +113,10 @@ def replace_node(operator, directory):
 @operation("node set")
 def set_node(operator, directory):
     node = any_node(operator)
-    lead = "any" if node in operator.nodes(lead="prefer") else "prefer"
+    leads = ["prefer"]
+    if len(operator.nodes(wanted="voter")) >= 3 and not operator.nodes(lead="never"):
+        leads.append("never")
+    lead = random.choice(leads) if node in operator.nodes(lead="any") else "any"
     return Change(["node", "set", directory, node, "--lead", lead],
                   lambda: node in operator.nodes(lead=lead))
 
@@ -336,7 +341,8 @@ def lose_disk(operator, directory):
 
 @operation("move", nodes=3)
 def move(operator, directory):
-    node = random.choice(operator.nodes(voter=True, role="follower"))
+    followers = operator.nodes(voter=True, role="follower")
+    node = random.choice(sorted(set(followers) - set(operator.nodes(lead="never"))))
     return Change(["move", directory, node])
 
 
@@ -347,7 +353,8 @@ def drain(operator, directory):
     if operator.drained not in hosts:
         time.sleep(DRAIN_LEASE_S if operator.drained else 0)
         operator.drained = random.choice(list(hosts))
-    if operator.drained in operator.nodes(voter=True) and random.random() < 0.5:
+    may_lead = set(operator.nodes(voter=True)) - set(operator.nodes(lead="never"))
+    if operator.drained in may_lead and random.random() < 0.5:
         operator.must("move", directory, operator.drained)
     return Change(["host", "drain", hosts[operator.drained]])
 

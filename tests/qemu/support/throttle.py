@@ -12,7 +12,7 @@ MONITORS = altered_hardware(
 )
 NOTHING = "1 0 0 0 0 0"  # a byte a second
 SLOW = "0 0 0 0 0 4"  # four writes a second
-LAGGING = "0 0 5500 0 0 0"  # an idle node's probe of its disk waits about 250 ms
+LAGGING = "0 5500 5500 0 0 0"  # an idle node's read or probe of its disk waits about 250 ms
 WELL = "0 0 0 0 0 0"
 
 

@@ -72,7 +72,7 @@ TEST(test_member_lines_invalid_ones_are_refused)
         "2 voter any 020000000002 0 0 -",
         "6 voter any 020000000002 0 0 -",
         "1 witness any 020000000002 0 0 -",
-        "1 voter never 020000000002 0 0 -",
+        "1 voter rarely 020000000002 0 0 -",
         "1 voter any 0200 0 0 -",
         "1 voter any 020000000002 -1 0 -",
         "1 voter any 020000000002 0 65536 -",

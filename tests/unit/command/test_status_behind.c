@@ -68,6 +68,20 @@ TEST(test_status_node_that_applies_too_slowly_is_behind_though_it_has_all, set_u
     assert_int_equal(status.nodes[2].behind_ms, 5000);
 }
 
+TEST(test_status_witness_is_named_for_its_lag_but_not_for_its_processor, set_up)
+{
+    static const struct cluster plant = {.members = 0xe,
+                                         .world_program = BOOT_WORLD_LINUX,
+                                         .member = {[2] = {.lead = ROSTER_LEAD_NEVER}}};
+    (void)snprintf(status.nodes[3].lacks, sizeof status.nodes[3].lacks, "smap");
+    status_judge(&plant, &status);
+    assert_int_equal(status.state, CLUSTER_OK);
+    status.nodes[3].own_behind_ms = 5000;
+    status_judge(&plant, &status);
+    assert_int_equal(status.state, CLUSTER_DEGRADED);
+    assert_non_null(strstr(status.nodes[3].reason, "would wait for this witness"));
+}
+
 TEST(test_status_node_that_has_started_tells_its_progress, set_up)
 {
     (void)snprintf(status.nodes[2].start, sizeof status.nodes[2].start, "applying");

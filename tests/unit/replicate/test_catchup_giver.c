@@ -71,9 +71,10 @@ static bool next_transfer_has_a_quota(uint64_t after_ms)
     leader->fake.now_ns += after_ms * MS;
     catchup_send_snapshot(leader->catchup, raft_id_of(FOLLOWER));
     turn();
-    const bool has_quota = catchup_write_quota(leader->catchup) != 0;
+    const bool has_quota = catchup_write_quota(leader->catchup, node_set_of(FOLLOWER)) != 0;
+    assert_int_equal(catchup_write_quota(leader->catchup, 0), 0); /* if it were a spare */
     assert_true(run(5000) < 5000);
-    assert_int_equal(catchup_write_quota(leader->catchup), 0);
+    assert_int_equal(catchup_write_quota(leader->catchup, node_set_of(FOLLOWER)), 0);
     return has_quota;
 }
 

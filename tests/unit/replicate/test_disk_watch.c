@@ -40,6 +40,7 @@ static void pass(uint64_t ms)
 /* The next write and its flush, which take `ms` in all. */
 static void answer_in(uint64_t ms)
 {
+    disk_watch_doubt(&watch);
     while (fake.disk.queued == 0) {
         pass(1);
     }
@@ -133,6 +134,47 @@ TEST(test_disk_watch_error_is_told_until_a_write_succeeds, set_up, tear_down)
     fake.disk.write_errors = false;
     answer_in(1);
     assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK);
+}
+
+/* Reads take `read_ms`, and probes `probe_ms`. Returns the flushes of that time. */
+static uint64_t serve(uint64_t seconds, uint64_t read_ms, uint64_t probe_ms)
+{
+    const uint64_t before = fake.disk.flushes, end_ns = fake.now_ns + seconds * 1000 * MS;
+    while (fake.now_ns < end_ns) {
+        pass((disk_watch_deadline_ns(&watch) - fake.now_ns + MS - 1) / MS);
+        pass(watch.under_way ? probe_ms : read_ms);
+        fake_disk_drain(&fake);
+    }
+    return fake.disk.flushes - before;
+}
+
+TEST(test_disk_watch_flushes_once_a_minute_even_if_the_disk_is_always_slow, set_up, tear_down)
+{
+    assert_int_equal(serve(10, 1, 30), DISK_WATCH_SAMPLES);
+    assert_in_range(serve(3600, 1, 30), 59, 60);
+}
+
+TEST(test_disk_watch_finds_a_disk_that_dies_between_rare_probes, set_up, tear_down)
+{
+    (void)serve(10, 1, 1);
+    pass(DISK_WATCH_MS + DISK_READ_MS + DISK_SILENT_MS);
+    assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_SILENT);
+}
+
+TEST(test_disk_watch_failed_read_only_brings_a_probe, set_up, tear_down)
+{
+    (void)serve(10, 1, 1);
+    fake.disk.read_errors = true;
+    assert_true(serve(2, 1, 1) > 0);
+    assert_int_equal(disk_watch_health(&watch, 0), DISK_HEALTH_OK);
+}
+
+TEST(test_disk_watch_one_doubt_is_enough_to_find_a_slow_disk, set_up, tear_down)
+{
+    (void)serve(10, 1, 1);
+    disk_watch_doubt(&watch);
+    (void)serve(3, 1, 50);
+    assert_int_equal(disk_watch_health(&watch, MS / 3), DISK_HEALTH_SLOW);
 }
 
 int main(void)

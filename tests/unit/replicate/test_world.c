@@ -214,7 +214,8 @@ static void test_world_idle_closes_no_epoch(void **state)
     assert_int_equal(world_deadline_ns(host->world), UINT64_MAX);
 }
 
-static void assert_age_after_input(struct sides *sides, bool has_programs, unsigned age_ms)
+static void assert_age_after_input(struct sides *sides, bool has_programs, const uint8_t frame[80],
+                                   unsigned age_ms)
 {
     struct side *host = &sides->side[0];
     sides_born(sides);
@@ -223,8 +224,7 @@ static void assert_age_after_input(struct sides *sides, bool has_programs, unsig
     }
     while (wait_call(host, UINT64_MAX)) {
     }
-    uint64_t frame[8] = {1};
-    world_frame_received(host->world, frame, 60);
+    world_frame_received(host->world, frame, 80);
     assert_true(world_runnable(host->world));
     assert_true(wait_call(host, UINT64_MAX));
     assert_true(side_poke(host, side_heap(host), "x", 1));
@@ -241,12 +241,40 @@ static void assert_age_after_input(struct sides *sides, bool has_programs, unsig
 
 static void test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age(void **state)
 {
-    assert_age_after_input(*state, false, WAITING_DIRTY_AGE_MS);
+    assert_age_after_input(*state, false, (const uint8_t[80]){1}, WAITING_DIRTY_AGE_MS);
 }
 
 static void test_world_of_programs_waits_longer_after_input(void **state)
 {
-    assert_age_after_input(*state, true, HEARD_DIRTY_AGE_MS);
+    assert_age_after_input(*state, true, (const uint8_t[80]){1}, HEARD_DIRTY_AGE_MS);
+}
+
+/* A segment over IPv4, with four bytes of options in each header. */
+#define SEGMENT(flags, data_bytes)                                                      \
+    (const uint8_t[80])                                                                 \
+    {                                                                                   \
+        [12] = 8, [14] = 0x46, [17] = 48 + (data_bytes), [23] = 6, [50] = 0x60, [51] = (flags) \
+    }
+
+static void test_world_bare_ack_does_not_end_an_epoch_early(void **state)
+{
+    assert_age_after_input(*state, true, SEGMENT(0x10, 0), QUIET_DIRTY_AGE_MS);
+}
+
+static void test_world_bare_ack_over_ipv6_does_not_end_an_epoch_early(void **state)
+{
+    const uint8_t frame[80] = {[12] = 0x86, 0xdd, 0x60, [19] = 20, 6, [66] = 0x50, 0x10};
+    assert_age_after_input(*state, true, frame, QUIET_DIRTY_AGE_MS);
+}
+
+static void test_world_ack_with_data_is_input(void **state)
+{
+    assert_age_after_input(*state, true, SEGMENT(0x10, 1), HEARD_DIRTY_AGE_MS);
+}
+
+static void test_world_ack_with_fin_is_input(void **state)
+{
+    assert_age_after_input(*state, true, SEGMENT(0x11, 0), HEARD_DIRTY_AGE_MS);
 }
 
 /* A world of programs as servers are at rest: it wakes every 100 ms, looks round, and sleeps. */
@@ -863,6 +891,10 @@ int main(void)
         TEST(test_world_idle_closes_no_epoch),
         TEST(test_world_that_waits_with_dirty_pages_closes_the_epoch_after_the_age),
         TEST(test_world_of_programs_waits_longer_after_input),
+        TEST(test_world_bare_ack_does_not_end_an_epoch_early),
+        TEST(test_world_bare_ack_over_ipv6_does_not_end_an_epoch_early),
+        TEST(test_world_ack_with_data_is_input),
+        TEST(test_world_ack_with_fin_is_input),
         TEST(test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_second),
         TEST(test_world_whose_programs_wake_soon_closes_its_epoch_when_they_sleep),
         TEST(test_world_whose_programs_never_sleep_long_closes_its_epoch_all_the_same),

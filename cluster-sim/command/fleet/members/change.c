@@ -89,7 +89,7 @@ static void describe_request(const struct plan_request *request, char *words)
     append_number(words, "--memory", request->memory_mib);
     if (request->lead != ROSTER_LEAD_ANY) {
         append(words, "--lead");
-        append(words, request->lead == ROSTER_LEAD_PREFER ? "prefer" : "avoid");
+        append(words, roster_lead_name(request->lead));
     }
     if (request->is_spare) {
         append(words, "--spare");
@@ -167,19 +167,12 @@ static enum outcome make_plan(struct change *change)
 static enum outcome require_capable_voter(const struct change *change)
 {
     const struct member_plan *plan = &change->journal.plan;
-    node_set capable = 0;
-    FOR_EACH_NODE (node, change->cluster->members) {
-        const struct node_status *about = &change->status.nodes[node];
-        if (about->state != NODE_DOWN && about->need != NEED_PROCESSOR &&
-            about->missing_features[0] == '\0') {
-            capable |= node_set_of(node);
-        }
-    }
+    const node_set capable = members_capable(change->cluster, &change->status);
     return capable == 0 || (capable & member_plan_final(plan, ROSTER_VOTER) & ~plan->departing) != 0
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,
-                              "no remaining voter could run the world: each is down, or its "
-                              "processor lacks features; look at: %s status %s",
+                              "no remaining voter could run the world: each is down or a witness, "
+                              "or its processor lacks features; look at: %s status %s",
                               command_name(), change->cluster->shown);
 }
 
@@ -208,7 +201,7 @@ static enum outcome prepare_departure(struct change *change)
         }
     }
     if (node_set_has(plan->joining, change->status.leader)) {
-        const node_set heirs = rest & leader_report(change)->voters;
+        const node_set heirs = rest & leader_report(change)->voters & ~cluster_witnesses(cluster);
         if (heirs != 0 && move_world_away(cluster, node_set_next(heirs, 0)) != OUTCOME_OK) {
             progress("continuing: the node may have failed, and refuses the change if it leads");
         }

@@ -7,21 +7,22 @@
 #include "cluster-sim/command/fleet/members/set.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/machine_kind.h"
+#include "cluster-sim/command/state/member_lines.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/sizes.h"
 
 #define HELP_RESUME " If it is interrupted, run it again."
-#define HELP_LEAD "whether the world should run on the node"
+#define HELP_LEAD "whether the world should run on the node; never makes it a witness"
 
 static const struct command_option count_option = {
     "--count", "N", .help = "how many nodes to add to a local cluster", .fallback = "1"};
 static const struct command_option spare_option = {
     "--spare", .help = "keep a copy without voting, and take the place of a voter that fails"};
-static const struct command_option lead_option = {"--lead", "prefer|any|avoid", .help = HELP_LEAD,
-                                                  .fallback = "any"};
+static const struct command_option lead_option = {"--lead", "prefer|any|avoid|never",
+                                                  .help = HELP_LEAD, .fallback = "any"};
 static const struct command_option memory_option = {
     "--memory", "MIB", .help = "RAM of each new node", .fallback = "the cluster's"};
-static const struct command_option set_lead_option = {"--lead", "prefer|any|avoid",
+static const struct command_option set_lead_option = {"--lead", "prefer|any|avoid|never",
                                                       .help = HELP_LEAD, .fallback = "unchanged"};
 static const struct command_option set_memory_option = {
     "--memory", "MIB", .help = "RAM of the node, which restarts", .fallback = "unchanged"};
@@ -35,13 +36,6 @@ static const struct command_option host_option = {
 static const struct command_option spare_after_option = {
     "--spare-after", "S", .help = "seconds of silence after which a spare replaces any voter",
     .fallback = "unchanged; at first 60"};
-
-static unsigned parse_lead(const char *word)
-{
-    return word == NULL || strcmp(word, "any") == 0 ? ROSTER_LEAD_ANY
-           : strcmp(word, "prefer") == 0            ? ROSTER_LEAD_PREFER
-                                                    : ROSTER_LEAD_AVOID;
-}
 
 static enum outcome parse_memory(const struct cluster *cluster, const struct arguments *arguments,
                                  const struct command_option *option, unsigned *memory_mib)
@@ -102,7 +96,7 @@ static enum outcome add_command(struct cluster *cluster, const struct arguments 
     struct plan_request request = request_of(PLAN_ADD, arguments);
     struct install_options install;
     request.is_spare = arguments_has(arguments, &spare_option);
-    request.lead = parse_lead(arguments_option(arguments, &lead_option));
+    request.lead = member_lead_parse(arguments_option(arguments, &lead_option));
     TRY(parse_memory(cluster, arguments, &memory_option, &request.memory_mib));
     TRY(parse_install(cluster, arguments, request.word_count, &install, &request));
     for (unsigned at = 0; at < request.word_count; at++) {
@@ -146,7 +140,7 @@ static enum outcome set_command(struct cluster *cluster, const struct arguments 
         .node = arguments_word(arguments, 1),
         .host = arguments_option(arguments, &host_option),
         .has_lead = arguments_has(arguments, &set_lead_option),
-        .lead = parse_lead(arguments_option(arguments, &set_lead_option)),
+        .lead = member_lead_parse(arguments_option(arguments, &set_lead_option)),
         .spare_after_s = arguments_number(arguments, &spare_after_option, 0),
     };
     TRY(parse_memory(cluster, arguments, &set_memory_option, &request.memory_mib));

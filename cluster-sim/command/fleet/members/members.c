@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/nodes/agents/port.h"
+#include "cluster-sim/command/nodes/release.h"
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/member_settings.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -43,6 +44,49 @@ enum outcome members_read(const struct roster_draft *draft, const struct cluster
                : outcome_fail(OUTCOME_FAILED, "the system has no random number generator");
 }
 
+node_set members_capable(const struct cluster *cluster, const struct cluster_status *status)
+{
+    node_set capable = 0;
+    FOR_EACH_NODE (node, cluster->members & ~cluster_witnesses(cluster)) {
+        const struct node_status *about = &status->nodes[node];
+        if (about->state != NODE_DOWN && about->need != NEED_PROCESSOR &&
+            about->missing_features[0] == '\0') {
+            capable |= node_set_of(node);
+        }
+    }
+    return capable;
+}
+
+/* The previous release refuses a roster with a witness, also if it is committed. */
+static enum outcome check_witnesses(const struct cluster *cluster,
+                                    const struct cluster_status *status,
+                                    const struct roster_head *next)
+{
+    const node_set witnesses = roster_witnesses(next), before = cluster_witnesses(cluster);
+    const node_set capable = members_capable(cluster, status) & status_voters(cluster, status);
+    if ((witnesses & ~before & status_voters(cluster, status)) != 0 &&
+        (capable & ~witnesses) == 0) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "`--lead never` refused: no other voter can run the world, as each is "
+                            "down or a witness, or its processor lacks features; nothing was "
+                            "changed; look at: %s status %s",
+                            command_name(), cluster->shown);
+    }
+    if (witnesses == 0 || before != 0) {
+        return OUTCOME_OK;
+    }
+    FOR_EACH_NODE (node, cluster->members) {
+        if (strverscmp(status->nodes[node].release, RELEASE_WITH_WITNESS) < 0) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "`--lead never` refused: for a first witness all nodes must run "
+                                "release " RELEASE_WITH_WITNESS " or later, and node %u is down or "
+                                "older; nothing was changed; start it, or: %s upgrade %s",
+                                node, command_name(), cluster->shown);
+        }
+    }
+    return release_require_upgraded(cluster, "`--lead never`");
+}
+
 enum outcome members_commit(struct cluster *cluster, struct cluster_status *status,
                             struct roster_draft *draft, const struct plan_member *members)
 {
@@ -63,6 +107,7 @@ enum outcome members_commit(struct cluster *cluster, struct cluster_status *stat
         return outcome_fail(OUTCOME_FAILED,
                             "the nodes' settings do not fit the roster; use shorter host names");
     }
+    TRY(check_witnesses(cluster, status, &draft->head));
     return roster_client_commit(cluster, status, draft);
 }
 

@@ -9,7 +9,11 @@
 MUST_CHECK enum outcome members_read(const struct roster_draft *draft,
                                      const struct cluster_status *status, struct plan_facts *facts);
 
-/* Put `members` into *draft, and commit it, as roster_client_commit does. */
+/* The nodes that are up and could run the world: no witnesses, nor those with lesser processors. */
+node_set members_capable(const struct cluster *cluster, const struct cluster_status *status);
+
+/* Put `members` into *draft, and commit it, as roster_client_commit does. FAILED: also if a new
+ * witness would leave no capable voter, or not all nodes would accept it. */
 MUST_CHECK enum outcome members_commit(struct cluster *cluster, struct cluster_status *status,
                                        struct roster_draft *draft,
                                        const struct plan_member *members);

@@ -78,9 +78,9 @@ static void end_step(struct planner *planner)
 static unsigned rank_as_voter(const struct plan_facts *facts, unsigned node)
 {
     const struct roster_node *entry = &facts->members[node - 1].entry;
-    const bool merits[] = {node_set_has(facts->ready, node), entry->role == ROSTER_VOTER,
-                           entry->lead != ROSTER_LEAD_AVOID, entry->lead == ROSTER_LEAD_PREFER,
-                           node == facts->leader};
+    const bool merits[] = {node_set_has(facts->ready, node),  entry->role == ROSTER_VOTER,
+                           entry->lead != ROSTER_LEAD_NEVER,  entry->lead != ROSTER_LEAD_AVOID,
+                           entry->lead == ROSTER_LEAD_PREFER, node == facts->leader};
     unsigned rank = 0;
     for (size_t at = 0; at < sizeof merits / sizeof merits[0]; at++) {
         rank = 2 * rank + merits[at];

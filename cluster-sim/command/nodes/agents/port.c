@@ -124,7 +124,9 @@ enum outcome agent_port_settle(struct cluster *cluster, node_set nodes)
     FOR_EACH_NODE (node, cluster->members) {
         installed |= bundle_node_is_known(node) ? node_set_of(node) : 0;
     }
-    if (cluster->generation != 0 || has_fixed_port(cluster) || (installed & ~nodes) != 0) {
+    /* A cluster that is created with a witness begins with its first roster. */
+    const bool has_changed = cluster->generation > (installed == 0 ? 1 : 0);
+    if (has_changed || has_fixed_port(cluster) || (installed & ~nodes) != 0) {
         return OUTCOME_OK;
     }
     if (installed != 0) {

@@ -45,10 +45,13 @@ void status_judge_behind(const struct cluster *cluster, struct cluster_status *s
         }
         if (node->state == NODE_UP && node->reason[0] == 0 &&
             node->behind_ms >= COMMAND_BEHIND_MS_MAX) {
-            (void)snprintf(
-                node->reason, sizeof node->reason,
-                "it is %.0f s behind the world, so it could not take over now: look at %s",
-                (double)node->behind_ms / 1000, place_to_look(node));
+            (void)snprintf(node->reason, sizeof node->reason,
+                           "it is %.0f s behind the world, so %s: look at %s",
+                           (double)node->behind_ms / 1000,
+                           node_set_has(cluster_witnesses(cluster), number)
+                               ? "the world would wait for this witness if another node failed"
+                               : "it could not take over now",
+                           place_to_look(node));
         }
     }
 }

@@ -136,6 +136,15 @@ static void judge_node(const struct cluster *cluster, struct node_status *node, 
 
 /* --- All of them --- */
 
+/* What only matters to a node that may run the world. */
+static void excuse_witness(struct node_status *node)
+{
+    node->lacks[0] = 0;
+    node->conditions[CONDITION_WRONG_RESULTS].text[0] = 0;
+    node->conditions[CONDITION_LOCKS_EXCEED_RAM].text[0] = 0;
+    node->conditions[CONDITION_MELTDOWN].text[0] = 0;
+}
+
 static void note_lost_links(const struct cluster *cluster, struct cluster_status *status,
                             unsigned leader)
 {
@@ -262,6 +271,9 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
         about->is_spare = node_set_has(spares, node);
         about->roster.is_ready |=
             about->is_spare && node_set_has(status->nodes[leader].roster.ready, node);
+        if (node_set_has(cluster_witnesses(cluster), node)) {
+            excuse_witness(about);
+        }
         judge_node(cluster, about, leader != 0 || status->world_answers);
         if (about->need == NEED_TIME && status_awaits_vote(status, node)) {
             text_copy(about->reason, sizeof about->reason,
@@ -274,6 +286,10 @@ void status_judge(const struct cluster *cluster, struct cluster_status *status)
     }
     status_judge_behind(cluster, status, leader);
     judge_world(status, leader);
+    if (status->host == 0 && node_set_has(cluster_witnesses(cluster), leader)) {
+        text_copy(status->world_reason, sizeof status->world_reason,
+                  "a witness leads, so it waits until another voter has all its data");
+    }
     complete_needs(cluster, status);
     judge_leaving(cluster, status);
     status->state = judge_cluster(cluster, status);

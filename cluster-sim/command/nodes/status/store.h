@@ -17,7 +17,15 @@ struct node_store {
     uint64_t scrubbing, scrub_done, scrub_blocks, repaired, lost;
     uint64_t damaged; /* blocks that are lost now */
     uint64_t catchup_done, catchup_left, catchup_ms;
+    bool has_writes;
+    uint64_t written_bytes, flushes; /* since the node started */
 };
+
+/* What `count` in `uptime_ms` makes in a day. */
+static inline uint64_t status_store_per_day(uint64_t count, uint64_t uptime_ms)
+{
+    return (uint64_t)((double)count * 86400e3 / (double)(uptime_ms > 1000 ? uptime_ms : 1000));
+}
 
 /* The time that its catch-up still takes. False: none is under way, or it is too early to say. */
 MUST_CHECK bool status_store_left_ms(const struct node_store *store, uint64_t *left_ms);
