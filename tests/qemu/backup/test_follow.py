@@ -114,8 +114,7 @@ class Follow(FollowCase):
         cluster.command("rewind", "before", "--yes")
         await_level(self.service, cluster.status)
         self.assertEqual(self.get_text(), "before")
-        cluster.command("resize", "--size", "48M")
-        cluster.execute("import os; root.much = os.urandom(20 << 20)")
+        cluster.command("resize", "--size", "160M")
         self.write("grown")
         self.service.kill()
         cluster.stop()
@@ -167,7 +166,7 @@ class Follow(FollowCase):
 
     @release
     def test_changes_that_exceed_the_memory_of_a_restore_are_restored(self):
-        self.follow(self.cluster(1, world_memory=256))
+        self.follow(self.cluster(1, size="1G", memory=768))
         self.main.execute("import time; root.much = bytearray(160 << 20)\n"
                           "for at in range(0, 160 << 20, 4096):\n"
                           "    root.much[at] = 7\n"

@@ -61,6 +61,7 @@ unsigned follow_source_node(void)
 const char *follow_source_ask(void *context, const char *line)
 {
     static struct background_call call;
+    static bool has_warned;
     (void)context;
     if (source.host_disk != NULL) {
         host_disk_forget(source.host_disk);
@@ -69,6 +70,12 @@ const char *follow_source_ask(void *context, const char *line)
                                 ? status_socket_ask(call.text, sizeof call.text) == NULL
                                 : node_request(&call, follow_source_node(),
                                                COMMAND_STATUS_DEADLINE_MS, "%s", line) == STATUS_OK;
+    if (has_answer && !has_warned && strstr(call.text, "\ncurrent ") == NULL) {
+        progress("waiting until node %u is in step with a majority; if it has an earlier release, "
+                 "upgrade the cluster",
+                 follow_source_node());
+        has_warned = true;
+    }
     return has_answer ? call.text : NULL;
 }
 

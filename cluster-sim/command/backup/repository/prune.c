@@ -152,13 +152,10 @@ enum outcome prune_repository(struct repository *repository, const struct prune_
                               uint64_t *freed_bytes)
 {
     CHECK(options->is_dry_run || repository->use == REPOSITORY_PRUNE);
-    uint64_t before = 0;
     *freed_bytes = 0;
     const bool is_intact = mark(repository);
     if (!options->is_dry_run && (is_intact || options->is_by_name)) {
         TRY(delete_roots(repository));
-        before = repository->deleted_bytes;
-        TRY(segments_prune(repository));
     }
     if (!is_intact) {
         packs_report(repository);
@@ -172,6 +169,8 @@ enum outcome prune_repository(struct repository *repository, const struct prune_
         *freed_bytes = estimate(repository, options);
         return OUTCOME_OK;
     }
+    const uint64_t before = repository->deleted_bytes;
+    TRY(segments_prune(repository));
     TRY(sweep(repository, options));
     const uint64_t deleted = repository->deleted_bytes - before;
     *freed_bytes = deleted > repository->written_bytes ? deleted - repository->written_bytes : 0;
