@@ -8,6 +8,7 @@ import lab
 import metal
 from follower import Follower
 from lab import wait_until
+from processes import Process, wait_for
 from sets import release
 from vlan_port import VlanPort
 
@@ -60,6 +61,18 @@ class BuiltInAgent(metal.TestCase):
         self.assertExit(revoked.try_command("log", 1), lab.FAILED)
         self.assertEqual(plant.execute("print(root.day)"), "monday\n")
         self.connect_over_vlan()
+
+    def test_a_backup_follows_its_log_and_a_monitor_sees_the_lag(self):
+        monitor, words = self.monitor("monitor"), os.path.join(self.place, "words")
+        with open(words, "w") as file:
+            file.write("only for this test\n")
+        vault = os.path.join(self.place, "vault"), "--passphrase-file", words
+        with Process([lab.EIDOLON, "backup", self.plant.directory, *vault, "--follow"]) as service:
+            for text in "first", "second":
+                self.plant.execute(f"open('/root/text', 'w').write({text!r})")
+                wait_for(service, lambda: monitor.status()["far_copy_behind_ms"] == 0,
+                         "the copy is level", metal.BOOT_S, pause_s=0.5)
+        self.assertEqual(lab.eidolon("get", *vault, "/root/text", "-").stdout, "second")
 
     def rewind_back_up_and_scrub(self):
         plant = self.plant

@@ -244,6 +244,14 @@ static void test_backup_of_another_kind_ends_files_only_for_good(void **state)
     expect("agent status", "backup last_ms 1800000000000\n");
 }
 
+static void test_report_of_follow_is_passed_on_with_its_age(void **state)
+{
+    (void)state;
+    expect("agent follow state 1", "ok\n");
+    fake_agent_run(&fake, 700);
+    expect("agent status", "follow age_ms 700 state 1\n");
+}
+
 static void test_backup_time_is_kept(void **state)
 {
     (void)state;
@@ -374,6 +382,7 @@ int main(void)
         AGENT_TEST(test_monitor_replaced_keys_stay_revoked),
         AGENT_TEST(test_disk_reads_only_the_store),
         AGENT_TEST(test_backup_of_another_kind_ends_files_only_for_good),
+        AGENT_TEST(test_report_of_follow_is_passed_on_with_its_age),
         AGENT_TEST(test_backup_time_is_kept),
         AGENT_TEST(test_has_keys_compares_the_digest),
         AGENT_TEST(test_time_server_is_kept),
