@@ -52,7 +52,7 @@ def load_redis(address, seconds):
     printed = subprocess.run(
         ["redis-benchmark", "-h", address[0], "-p", str(address[1]), "-c", "32", "-t", "set",
          "-r", "100000", "-d", "64", "-n", str(10000 * seconds), "--csv"],
-        capture_output=True, text=True, check=True).stdout
+        stdout=subprocess.PIPE, text=True, check=True).stdout
     return float(next(csv.DictReader(printed.splitlines()))["avg_latency_ms"])
 
 
@@ -79,7 +79,7 @@ def measure(cluster, vault, service, work, options):
             wait_for(service, lambda: (lag := cluster.status()["far_copy_behind_ms"]) is not None
                      and lag < 2000, "it has caught up", pause_s=0.2)
         is_over, before = threading.Event(), counters()
-        threading.Thread(target=watch, args=(is_over, follows)).start()
+        threading.Thread(target=watch, args=(is_over, follows), daemon=True).start()
         replies[follows].append(work(options.seconds))
         is_over.set()
         spent = [sum_ + (end - start) * follows for sum_, start, end in zip(spent, before, counters())]
@@ -97,7 +97,7 @@ def main():
     parser.add_argument("--pairs", type=int, default=8)
     parser.add_argument("--seconds", type=int, default=4)
     options = parser.parse_args()
-    with started_cluster() as cluster, tempfile.TemporaryDirectory() as place:
+    with started_cluster(size="1G") as cluster, tempfile.TemporaryDirectory() as place:
         if options.load == "loop":
             cluster.execute(LOOP)
             forward, work = cluster.forward(502), poll_loop
