@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
 #include "cluster-sim/command/status/status_fields.h"
+#include "cluster-sim/command/status/status_follow.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_offline.h"
 #include "cluster-sim/command/status/status_operation.h"
@@ -207,6 +208,7 @@ void status_print_table(const struct cluster *cluster, const struct cluster_stat
     status_print_vlan(cluster, status);
     status_print_cores(cluster, status);
     status_print_storage(cluster, status);
+    status_follow_print(status);
     if (cluster->world_program == BOOT_WORLD_LINUX) {
         status_print_isolation(cluster, status);
         status_print_throttled(status);

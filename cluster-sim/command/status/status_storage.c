@@ -4,7 +4,6 @@
 
 #include "cluster-sim/command/base/amount.h"
 #include "cluster-sim/command/base/timestamp.h"
-#include "cluster-sim/command/status/status_follow.h"
 #include "replicate/node/disk/watch.h"
 
 enum { WAITING_PERCENT_ADVICE = 25 };
@@ -100,7 +99,6 @@ void status_print_storage(const struct cluster *cluster, const struct cluster_st
     print_writes(cluster, status);
     print_scrub(cluster, status);
     print_time_if_known("last backup", status->backup_ms);
-    status_follow_print(status);
     print_time_if_known("oldest restore point", status->nodes[status->leader].past.oldest_point_ms);
     if (copies.known && copies.count < cluster_size(cluster)) {
         printf("copies: %u of %u", copies.count, cluster_size(cluster));
