@@ -82,13 +82,15 @@ def measure(cluster, vault, service, work, options):
         threading.Thread(target=watch, args=(is_over, follows), daemon=True).start()
         replies[follows].append(work(options.seconds))
         is_over.set()
-        spent = [sum_ + (end - start) * follows for sum_, start, end in zip(spent, before, counters())]
+        spent = [total + (end - start) * follows
+                 for total, start, end in zip(spent, before, counters())]
     ratios = [one / other for one, other in zip(replies[True], replies[False])]
     print(f"a reply: {statistics.mean(replies[False]):.2f} ms without it; with it "
           f"{statistics.mean(ratios):.3f} times that, with a standard error of "
           f"{statistics.stdev(ratios) / len(ratios) ** 0.5:.3f}")
     print(f"lag shown: median {statistics.median(lags):.0f} ms, at most {max(lags)}; "
-          f"{spent[2] * 8 / spent[0] / 1000:.0f} kbit/s; {100 * spent[1] / spent[0]:.1f} % of a core")
+          f"{spent[2] * 8 / spent[0] / 1000:.0f} kbit/s; "
+          f"{100 * spent[1] / spent[0]:.1f} % of a core")
 
 
 def main():
@@ -108,7 +110,8 @@ def main():
         words.write_text("only for this measurement\n")
         with Process([EIDOLON, "backup", "--follow", cluster.directory, vault, "--every", "1s",
                       "--passphrase-file", words]) as service:
-            measure(cluster, vault, service, lambda seconds: work((host, int(port)), seconds), options)
+            measure(cluster, vault, service, lambda seconds: work((host, int(port)), seconds),
+                    options)
             print(service.output(), end="")
 
 

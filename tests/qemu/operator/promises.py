@@ -247,8 +247,9 @@ class Operator(lab.TestCase):
     def following(self):
         directory, copy = self.directories[0], f"followed{next(self.numbers)}"
         self.note(f"backup {directory} {copy} --follow begins")
-        with Process([*self.prefix, "eidolon", "backup", directory, copy, "--follow", "--every", "1s",
-                      "--new-repository", *SECRET], cwd=self.place, env=self.environment) as service:
+        with Process([*self.prefix, "eidolon", "backup", directory, copy, "--follow",
+                      "--every", "1s", "--new-repository", *SECRET],
+                     cwd=self.place, env=self.environment) as service:
             def await_level():
                 wait_for(service, lambda: self.status(directory)["far_copy_behind_ms"] == 0,
                          "the copy is level", SETTLE_S, pause_s=0.5)

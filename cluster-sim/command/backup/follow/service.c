@@ -55,6 +55,7 @@ struct follow_point {
     uint64_t complete_ms; /* it has every commit from before this time of clock_waking_ms */
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): there is only one */
 struct service {
     struct cluster *cluster;
     struct incremental backup;

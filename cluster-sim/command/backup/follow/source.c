@@ -71,8 +71,8 @@ const char *follow_source_ask(void *context, const char *line)
                                 : node_request(&call, follow_source_node(),
                                                COMMAND_STATUS_DEADLINE_MS, "%s", line) == STATUS_OK;
     if (has_answer && !has_warned && strstr(call.text, "\ncurrent ") == NULL) {
-        progress("waiting until node %u is in step with a majority; if it has an earlier release, "
-                 "upgrade the cluster",
+        progress("waiting until node %u is in step with a majority; if that lasts, see whether "
+                 "the cluster needs `upgrade`",
                  follow_source_node());
         has_warned = true;
     }
