@@ -104,11 +104,12 @@ static void begin(struct disk_watch *watch)
     }
 }
 
+/* A late read has brought its probe already, unless only the node has stalled. */
 static void read_done(struct block_request *request, enum status status)
 {
     struct disk_watch *watch = request->context;
     watch->is_reading = false;
-    if (status == STATUS_OK && now_ns(watch) < watch->read_due_ns) {
+    if (status == STATUS_OK) {
         watch->read_due_ns = UINT64_MAX;
     }
 }

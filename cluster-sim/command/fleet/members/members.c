@@ -57,7 +57,7 @@ node_set members_capable(const struct cluster *cluster, const struct cluster_sta
     return capable;
 }
 
-/* The previous release refuses a roster with a witness, also if it is committed. */
+/* A node before RELEASE_WITH_WITNESS refuses such a roster, also if it is committed. */
 static enum outcome check_witnesses(const struct cluster *cluster,
                                     const struct cluster_status *status,
                                     const struct roster_head *next)
