@@ -170,6 +170,7 @@ static void check_world(struct sim_node *node, const struct world_facts *world)
         check_boundary(node, world);
     }
     if (!node->node->filling && world->committed > 0) {
+        sim_follow_note_commit(sim, world->committed);
         const uint64_t base = world->committed > sim->index_base ? sim->index_base : 0;
         uint64_t *digest = word_of(&sim->digests, &sim->digest_count, world->committed - base);
         if (node->flipped_life != 0) {
@@ -299,6 +300,7 @@ void sim_check_node(struct sim_node *node)
     node->was_host = world.host;
     note_moments(node, &group);
     if (world.host && !was_host) {
+        sim_check_witness(node);
         sim_resumed(node);
     }
     sim_damage_review(node);

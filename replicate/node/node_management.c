@@ -229,6 +229,12 @@ static void say_behind(const struct node *node, const struct node_answer *answer
     }
     node_say(answer, "behind ms %llu disk_ms %llu start %s done %llu of %llu", (ull)behind_ns / 1000000u,
         (ull)group->unwritten_ns / 1000000u, start, (ull)done, (ull)all);
+    uint64_t age_ns, margin_ns;
+    if (!node->filling && !node->blocked.skips &&
+        group_is_current(node->group, &age_ns, &margin_ns)) {
+        node_say(answer, "current age_ms %llu margin_ms %llu", (ull)age_ns / 1000000u + 1,
+                 (ull)margin_ns / 1000000u);
+    }
 }
 
 static void say_peers(const struct node *node, const struct node_answer *answer)
@@ -340,6 +346,8 @@ static void command_status(struct node *node, const struct node_answer *answer)
         group.majority ? 1 : 0);
     node_say(answer, "disk state %s reason %s", group.disk_failed ? "failed" : disk_word(node->disk),
         group.disk_failed ? NODE_WRITE_FAILED : node->disk_reason);
+    node_say(answer, "writes bytes %llu flushes %llu", (ull)node->machine->written_bytes,
+             (ull)node->machine->flushes);
     if (part) {
         node_say(answer, "disk_health %s takes_us %llu others_us %llu", node_disk_health_word(node->disk_health),
             (ull)disk_watch_median_ns(&node->disk_watch) / 1000u, (ull)node_disk_others_ns(node) / 1000u);

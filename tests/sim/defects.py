@@ -40,6 +40,29 @@ DEFECTS = [
         "    world->left_epoch = world->committed;\n    world->queue_bytes = 0;\n", "handovers:3:3"),
     own("move_drops_later_frames", "replicate/node/node_world.c",
         " || node_move_takes_frames(node)", "", "handovers:3:3"),
+    # -- the reader of `backup --follow` --
+    own("tail_takes_uncommitted_entries", "cluster-sim/tail/tail.c",
+        "record->term == tail->view.term;", "true;", "follow", "follow:5"),
+    own("tail_skips_a_gap", "cluster-sim/tail/tail.c",
+        "delta.epoch != tail->epoch + 1", "false", "follow-rewinds"),
+    own("tail_pins_a_checkpoint", "cluster-sim/tail/tail.c", "    const uint64_t before = tail->epoch;",
+        "    const uint64_t before = tail->epoch;\n"
+        '    if (tail->is_open) tail->ops->ask(tail->context, "keep-checkpoint 1");', "follow"),
+    own("tail_counts_from_its_question", "cluster-sim/tail/tail.c",
+        "tail->complete_ms = asked_ms - view->age_ms;", "tail->complete_ms = asked_ms;", "follow"),
+    own("lagging_node_is_current", "consensus/group_behind.c",
+        " && group->applied_index >= group->current.awaited_index", "", "follow", "follow:5"),
+    # -- a witness --
+    own("witness_resumes", "replicate/node/node_features.c", "return !node_is_witness(node) && ",
+        "return ", "witness:3:1"),
+    own("witness_keeps_leading", "replicate/node/node_placement.c",
+        "heirs &= ~node_witnesses(node);", "heirs = 0;", "witness:3:1"),
+    own("needed_node_stands_late", "consensus/group_election.c",
+        "election->needed_until_ns = until_ns;", "", "witness:3:1"),
+    own("late_read_brings_no_probe", "replicate/node/disk/watch.c",
+        "} else if (!begin_read(watch)) {", "} else if (watch->is_reading) {\n"
+        "watch->read_due_ns = watch->next_ns = now_ns(watch) + DISK_WATCH_MS * MS_NS;\n"
+        "} else if (!begin_read(watch)) {", "half-dead"),
     # -- the timers of dedicated nodes --
     own("timeout_is_not_capped", "consensus/timers.c", "larger(TIMERS_CAP_MS, ", "larger(wanted_ms, ",
         "pauses:3:1"),

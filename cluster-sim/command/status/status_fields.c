@@ -11,6 +11,7 @@
 #include "cluster-sim/command/status/status_conditions.h"
 #include "cluster-sim/command/status/status_control.h"
 #include "cluster-sim/command/status/status_cores.h"
+#include "cluster-sim/command/status/status_follow.h"
 #include "cluster-sim/command/status/status_health.h"
 #include "cluster-sim/command/status/status_members.h"
 #include "cluster-sim/command/status/status_offline.h"
@@ -56,6 +57,13 @@ static struct status_value age(uint64_t ms)
 {
     const uint64_t now_s = (uint64_t)time(NULL);
     return number(now_s > ms / 1000 ? now_s - ms / 1000 : 0, ms != 0);
+}
+
+static struct status_value far_copy_lag(const struct cluster_status *status)
+{
+    uint64_t lag_ms;
+    const bool is_known = status_follow_lag(status, &lag_ms);
+    return duration(lag_ms, is_known);
 }
 
 static struct status_value nested(json_t *json)
@@ -128,6 +136,11 @@ static bool is_disk_ok(const struct node_status *node)
 {
     return strcmp(node->disk_state, "ok") == 0 &&
            (node->disk_health[0] == 0 || strcmp(node->disk_health, "ok") == 0);
+}
+
+static struct status_value per_day(const struct node_status *node, uint64_t count)
+{
+    return number(status_store_per_day(count, node->uptime_ms), node->store.has_writes);
 }
 
 struct status_fields status_node_fields(const struct cluster *cluster,
@@ -211,6 +224,14 @@ struct status_fields status_node_fields(const struct cluster *cluster,
          "Damaged blocks that the node could not repair."},
         {"damaged_blocks", number(store->damaged, store->has_store), "eidolon_node_damaged_blocks",
          "Blocks that are damaged now, and have no good copy."},
+        {"written_bytes", number(store->written_bytes, store->has_writes),
+         "eidolon_node_written_bytes_total", "Bytes that the node has written to its disk."},
+        {"flushes", number(store->flushes, store->has_writes), "eidolon_node_flushes_total",
+         "Flushes of the node's disk."},
+        {"written_bytes_per_day", per_day(node, store->written_bytes),
+         "eidolon_node_written_bytes_per_day", "Bytes written in a day, on average."},
+        {"flushes_per_day", per_day(node, store->flushes), "eidolon_node_flushes_per_day",
+         "Flushes in a day, on average."},
         {"catchup_done_bytes", number(store->catchup_done * ABI_PAGE_BYTES, catches_up)},
         {"catchup_left_bytes", number(store->catchup_left * ABI_PAGE_BYTES, catches_up)},
         {"catchup_left_ms", duration(left_ms, has_estimate)},
@@ -389,6 +410,8 @@ struct status_fields status_cluster_fields(const struct cluster *cluster,
          "When the last backup was made, since 1970; its age is time() less this."},
         {"last_backup_age_s", age(status->backup_ms), "eidolon_last_backup_age_seconds",
          "Time since the last backup."},
+        {"far_copy_behind_ms", far_copy_lag(status), "eidolon_far_copy_behind_seconds",
+         "At least the age of the oldest commit that `backup --follow` has not had confirmed."},
         {"lost_restore_points", number(leader->lost_points, leader->disk_bytes != 0),
          "eidolon_lost_restore_points",
          "Named and undo restore points that are on no disk, and not yet dropped."},

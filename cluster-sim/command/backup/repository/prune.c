@@ -4,6 +4,7 @@
 
 #include "cluster-sim/command/backup/repository/check.h"
 #include "cluster-sim/command/backup/repository/pack_writer.h"
+#include "cluster-sim/command/backup/repository/segments.h"
 #include "cluster-sim/command/base/progress.h"
 #include "cluster-sim/command/base/try.h"
 #include "include/check.h"
@@ -169,6 +170,7 @@ enum outcome prune_repository(struct repository *repository, const struct prune_
         return OUTCOME_OK;
     }
     const uint64_t before = repository->deleted_bytes;
+    TRY(segments_prune(repository));
     TRY(sweep(repository, options));
     const uint64_t deleted = repository->deleted_bytes - before;
     *freed_bytes = deleted > repository->written_bytes ? deleted - repository->written_bytes : 0;
