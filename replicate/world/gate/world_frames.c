@@ -114,7 +114,11 @@ static void receive(struct world *world, const void *frame, size_t bytes, uint64
     slot->bytes = (uint32_t)bytes;
     memcpy(slot->frame, frame, bytes);
     world->queue_bytes += record_bytes(bytes);
-    world->heard |= !is_bare_ack(frame, bytes);
+    if (!world->heard && !is_bare_ack(frame, bytes)) {
+        world->heard = true;
+        /* The epoch's age starts again, or an old one would end just before the reply. */
+        world->dirty_since_ns = world->dirty_since_ns != 0 ? world->heard_ns | 1 : 0;
+    }
     if (world->hosting && !world->paused) {
         world_deliver_frames(world);
     }

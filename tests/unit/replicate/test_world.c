@@ -268,6 +268,21 @@ static void test_world_bare_ack_over_ipv6_does_not_end_an_epoch_early(void **sta
     assert_age_after_input(*state, true, frame, QUIET_DIRTY_AGE_MS);
 }
 
+static void test_world_request_after_a_bare_ack_gets_time_for_its_reply(void **state)
+{
+    struct sides *sides = *state;
+    struct side *host = &sides->side[0];
+    sides_born(sides);
+    host->world->record.abi_version = ABI_VERSION_PROGRAMS;
+    while (wait_call(host, UINT64_MAX)) {
+    }
+    world_frame_received(host->world, SEGMENT(0x10, 0), 80);
+    sides_pass(sides, 2 * RUNNING_DIRTY_AGE_MS);
+    world_frame_received(host->world, SEGMENT(0x10, 1), 80);
+    side_settle(host);
+    assert_int_equal(side_facts(host).in_flight, 0);
+}
+
 static void test_world_ack_with_data_is_input(void **state)
 {
     assert_age_after_input(*state, true, SEGMENT(0x10, 1), HEARD_DIRTY_AGE_MS);
@@ -933,6 +948,7 @@ int main(void)
         TEST(test_world_of_programs_waits_longer_after_input),
         TEST(test_world_bare_ack_does_not_end_an_epoch_early),
         TEST(test_world_bare_ack_over_ipv6_does_not_end_an_epoch_early),
+        TEST(test_world_request_after_a_bare_ack_gets_time_for_its_reply),
         TEST(test_world_ack_with_data_is_input),
         TEST(test_world_ack_with_fin_is_input),
         TEST(test_world_whose_programs_only_wake_and_sleep_closes_an_epoch_a_second),
