@@ -37,6 +37,8 @@ enum {
     NODE_MESSAGE_LINK_ECHO = 85,
     /* lane 0: a time, 8 bytes (replicate/node/clock/node_outage.h). */
     NODE_MESSAGE_AVAILABLE = 90,
+    /* lane 0: a finding, 1 byte (replicate/node/node_site.h). */
+    NODE_MESSAGE_SITE = 93,
     /* both lanes: the sender's roster (replicate/node/roster/roster.h). */
     NODE_MESSAGE_ROSTER = 96,
 };

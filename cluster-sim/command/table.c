@@ -23,6 +23,7 @@ static const struct command cmd_version = {
 /* --- The table --- */
 
 extern const struct command cmd_list, cmd_host_drain, cmd_host_resume, cmd_node_ready, cmd_migrate;
+extern const struct command cmd_world_resume;
 extern const struct command cmd_start, cmd_get, cmd_recover, cmd_world_reset, cmd_network_ports;
 extern const struct command cmd_call, cmd_check, cmd_compose, cmd_object_list, cmd_object_show;
 extern const struct command cmd_create, cmd_deploy, cmd_status, cmd_events, cmd_monitor_key, cmd_up,
@@ -57,7 +58,8 @@ const struct command *const commands[] = {
     &cmd_desktop, &cmd_screen, &cmd_forward_list,
     &cmd_forward_remove, &cmd_forward, &cmd_move, &cmd_ntp, &cmd_vlan, &cmd_network_set,
     &cmd_network_ports, &cmd_upgrade, &cmd_resize, &cmd_scrub,
-    &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_reset,
+    &cmd_world_reboot, &cmd_world_isolation, &cmd_world_acknowledge, &cmd_world_resume,
+    &cmd_world_reset,
     &cmd_node_stop, &cmd_node_start, &cmd_node_kill, &cmd_node_lose_disk,
     &cmd_node_add, &cmd_node_remove, &cmd_node_replace, &cmd_node_set,
     &cmd_node_manage, &cmd_node_install, &cmd_node_run, &cmd_node_uninstall, &cmd_fault_cut,

@@ -19,6 +19,9 @@
  *                 two system calls. hung: as now, but the reason says that it did not answer
  *   resume        let a suspended world continue; ask again until `resumed 1`. It also does so
  *                 after a rewind to that state, and in a copy. `error REFUSED`: it has crashed
+ *   site unknown|clear|taken
+ *                 (any node) has another site taken over? taken: suspend the world; repeat it
+ *                 until `status` has the line `site suspended` (replicate/node/node_site.h)
  *   grow          give the world all the memory that this node has for it (host only). `error BUSY`
  *                 until that is committed: ask again. A node that has less stands aside then.
  *                 `error UNSUPPORTED`: the world's code cannot use that much; upgrade it first
@@ -177,6 +180,7 @@
  *                 broadcasts, which anybody can forge
  *   world NAME state none|standby|filling|running|moving|waiting-commit|stopped host 0|1 epoch N committed N digest HEX resumed N reason TEXT
  *                 epoch: last epoch applied to this node's image (host: last captured); digest: of the last committed one
+ *   site suspended              (only if) the committed epoch is that of a take-over's suspension
  *   memory used N of N          bytes of the world's memory
  *   memory room N               bytes that this node has for the world
  *   store scrubbed_ms N scrub_done N scrub_blocks N scrubbing 0|1 repaired N lost N catchup_done N
@@ -236,6 +240,7 @@
 /* The reasons of a suspended world. The command looks for them. */
 #define MANAGEMENT_SUSPENDED "it is suspended for a cold reboot"
 #define MANAGEMENT_SUSPENDED_HUNG MANAGEMENT_SUSPENDED ", as it did not answer"
+#define MANAGEMENT_TAKEN_OVER "it is suspended, as another site has taken it over"
 
 /* In the reason of a disk that has the state `corrupt` only because it awaits a repair. */
 #define MANAGEMENT_DISK_INTACT "nothing is damaged"

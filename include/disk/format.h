@@ -10,6 +10,7 @@
  *   block 48 to 51       two copies of the roster (include/disk/roster.h)
  *   block 52, 53         the log's marks (consensus/log_mark.h)
  *   block 60             notices of ended lineages (replicate/roster/lineage.h)
+ *   block 61             the mark of a far copy (replicate/node/node_site.h)
  *   log_offset           log region, a ring of records (format in consensus/log.h)
  *   store_offset         page store: slots of one block each (format of map nodes in replicate/store/store_format.h)
  *

@@ -9,6 +9,7 @@
 #include "crypto/aegis.h"
 #include "crypto/random.h"
 #include "crypto/roster.h"
+#include "include/agent/management.h"
 #include "include/event.h"
 #include "include/machine_log.h"
 #include "consensus/message_types.h"
@@ -392,6 +393,7 @@ void node_start(struct node *node)
         node_paging_lacks_frames(node);
     }
     if (node->disk == STORE_DISK_OK) {
+        node_site_start(node);
         node_begin_filling(node);
         start_group(node);
     } else if (node_awaits_repair(node)) {
@@ -434,7 +436,11 @@ void node_link_down(struct node *node, unsigned peer, unsigned lane)
 
 static void resume_world(struct node *node)
 {
-    world_host(node->world);
+    if (node->site.is_taken) {
+        world_host_withdrawn(node->world, MANAGEMENT_TAKEN_OVER);
+    } else {
+        world_host(node->world);
+    }
     node_clock_steer(node);
     node_outage_resumed(node);
     struct world_facts facts;
@@ -472,6 +478,7 @@ void node_tick(struct node *node)
         catchup_tick(node->catchup);
     }
     if (node_takes_part(node)) {
+        node_site_tick(node);
         node_arp_tick(node);
         repair_tick(node);
     }
@@ -488,7 +495,7 @@ void node_tick(struct node *node)
     if (node_takes_part(node) && node->leading && !node->filling && !world_hosting(node->world) &&
         !node->agreement.is_in_doubt && !node->agreement.gives_way &&
         world_is_settled(node->world) && node_features_allow_resume(node) &&
-        node_soundness_allows_resume(node) && node_arp_is_claimed(node) &&
+        node_soundness_allows_resume(node) && node_site_allows_resume(node) &&
         node_locks_allow_resume(node) && node_access_allows_resume(node)) {
         resume_world(node);
     }
@@ -548,6 +555,7 @@ static uint64_t parts_deadline_ns(const struct node *node)
     deadline = earlier(deadline, world_deadline_ns(node->world));
     deadline = earlier(deadline, node_move_deadline_ns(node));
     deadline = earlier(deadline, node_arp_deadline_ns(node));
+    deadline = earlier(deadline, node_site_deadline_ns(node));
     deadline = earlier(deadline, node_features_deadline_ns(node));
     deadline = earlier(deadline, node_disk_health_deadline_ns(node));
     deadline = earlier(deadline, node_disk_retry_deadline_ns(node));

@@ -28,6 +28,7 @@
 #include "replicate/node/clock/node_outage.h"
 #include "replicate/node/node_paging.h"
 #include "replicate/node/node_placement.h"
+#include "replicate/node/node_site.h"
 #include "replicate/node/node_soundness.h"
 #include "replicate/node/roster/roster.h"
 #include "replicate/node/clock/node_wall_clock.h"
@@ -207,6 +208,7 @@ struct node {
     struct node_arp arp;
     struct node_links links;
     struct node_placement placement;
+    struct node_site site;
     struct node_soundness soundness;
     struct node_features features;
     struct node_clock clock;

@@ -366,6 +366,7 @@ static void command_status(struct node *node, const struct node_answer *answer)
         world.host ? 1 : 0, (ull)world.epoch, (ull)world.committed, (ull)world.digest, (ull)world.resumed, world.reason);
     node_say(answer, "memory used %llu of %llu", (ull)world.present_pages * ABI_PAGE_BYTES, (ull)world.memory_bytes);
     node_say(answer, "memory room %llu", (ull)node->boot->world_memory_bytes);
+    node_site_say_status(node, answer);
     report_network(node, answer);
     report_machine(node, answer);
     say_paging(node, answer);
@@ -731,6 +732,7 @@ static const struct command {
     {"keep-checkpoint", .with = command_keep_checkpoint},
     {"move", .with = command_move},
     {"suspend", .with = command_suspend},
+    {"site", .with = node_site_command},
     {"moments", .whole = keeper_command},
     {"rewind", .whole = keeper_command},
 };

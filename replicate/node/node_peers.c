@@ -120,6 +120,7 @@ static const struct route {
     {NODE_MESSAGE_FEATURES, NODE_MESSAGE_FEATURES, RAFT, node_features_message},
     {NODE_MESSAGE_LINK_REPORT, NODE_MESSAGE_LINK_ECHO, RAFT, node_links_message},
     {NODE_MESSAGE_AVAILABLE, NODE_MESSAGE_AVAILABLE, RAFT, node_outage_message},
+    {NODE_MESSAGE_SITE, NODE_MESSAGE_SITE, RAFT, node_site_message},
     {NODE_MESSAGE_ROSTER, NODE_MESSAGE_ROSTER, RAFT | BULK, node_roster_message},
 };
 

@@ -401,7 +401,7 @@ static void announce_resume(struct world *world, uint32_t kind)
     gate_resume(world->gate, info.transmit_released, info.console_released);
     gate_resume_health(world->gate, world->image);
     world_outage_resume(world, info.history != history);
-    machine->world_address_hold(machine->context, true);
+    machine->world_address_hold(machine->context, !world->is_withdrawn);
 }
 
 static bool begins_history(const struct world *world)
@@ -439,6 +439,21 @@ enum status world_suspend(struct world *world, const char *reason, bool only_if_
     }
     return world->record.life == WORLD_LIFE_STOPPED && world_drained(world) ? STATUS_OK
                                                                             : STATUS_BUSY;
+}
+
+void world_withdraw(struct world *world, const char *reason)
+{
+    CHECK(world->hosting);
+    if (world->record.life == WORLD_LIFE_RUNNING) {
+        world_stop(world, WORLD_STOP_SUSPENDED, reason);
+        world->machine->world_address_hold(world->machine->context, false);
+    }
+}
+
+bool world_stays_suspended(const struct world *world, const char *reason)
+{
+    return world_record_is_suspended(&world->record) &&
+           strcmp(world->record.stop_reason, reason) == 0 && !begins_history(world);
 }
 
 enum status world_resume(struct world *world)
@@ -491,6 +506,14 @@ void world_host(struct world *world)
             end_suspension(world, kind);
         }
     }
+}
+
+void world_host_withdrawn(struct world *world, const char *reason)
+{
+    world->is_withdrawn = true;
+    world_host(world);
+    world_withdraw(world, reason);
+    world->is_withdrawn = false;
 }
 
 void world_step_down(struct world *world)

@@ -122,6 +122,12 @@ void world_pause(struct world *world, bool pause);
  * OK: it is stopped, for whatever reason, and that is committed. BUSY: call again. REFUSED: there
  * is no world. */
 MUST_CHECK enum status world_suspend(struct world *world, const char *reason, bool only_if_idle);
+/* Suspend it at once if it runs, and give up its address. */
+void world_withdraw(struct world *world, const char *reason);
+/* world_host and world_withdraw as one step, which announces no address. */
+void world_host_withdrawn(struct world *world, const char *reason);
+/* Is it suspended for this reason, and would world_host leave it so? Needs a settled image. */
+bool world_stays_suspended(const struct world *world, const char *reason);
 /* OK: it runs, and that is committed. BUSY: call again. REFUSED: it cannot run. */
 MUST_CHECK enum status world_resume(struct world *world);
 /* For a checkpoint: no new freeze, so that the pipeline drains. */

@@ -68,6 +68,7 @@ struct world {
     struct world_outage outage;
     struct world_cores cores;
 
+    bool is_withdrawn;               /* within world_host_withdrawn */
     bool is_dry_run;                 /* then `hosting` is set, too */
     struct world *before_dry_run;    /* a copy of all this */
     struct dry_runs dry_runs;

@@ -349,6 +349,9 @@ void agent_node_answered(void *context, unsigned node, uint64_t ticket, enum sta
 {
     struct agent *agent = context;
     (void)node;
+    if (ticket == SITE_SOCKET_TICKET) {
+        return;
+    }
     if (ticket == AGENT_LEAVE_TICKET) {
         agent_leave_answered(agent, status, text);
     } else if (ticket == AGENT_ROSTER_TICKET) {

@@ -146,9 +146,16 @@ static enum outcome open_repository(struct backup_input *input)
     TRY(repository_locate(repository, input->file, input->file, REPOSITORY_READ));
     TRY(backup_unlock_repository(repository, input->passphrase_file));
     TRY(catalog_find_until(repository, input->id, until_s, &input->entry));
+    for (struct catalog_entry *later = input->entry;
+         input->is_newest && later < repository->backups + repository->backup_count; later++) {
+        if (!later->is_unfinished && catalog_same_cluster(later, input->entry)) {
+            input->entry = later;
+        }
+    }
     tree_walk_begin(&input->walk, repository, input->entry->root.top);
     TRY(backup_read_head(repository, input->entry, &input->content));
-    if (input->entry->root.stream == 0 || (input->id != NULL && input->at == NULL)) {
+    if (input->entry->root.stream == 0 ||
+        (input->id != NULL && input->at == NULL && !input->is_newest)) {
         return OUTCOME_OK;
     }
     TRY(segments_survey(repository));

@@ -47,6 +47,9 @@ static void describe(const struct cluster *cluster, const struct world_source *s
         .is_offline = cluster->hosts.reach == HOSTS_OFFLINE,
     };
     text_copy(facts->name, sizeof facts->name, name == NULL ? "" : name + 1);
+    struct roster_head first;
+    roster_initial(&first, boot, NULL);
+    memcpy(facts->lineage, first.lineage, sizeof facts->lineage);
     memcpy(facts->time_server, boot->time_server, sizeof facts->time_server);
 }
 

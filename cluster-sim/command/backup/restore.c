@@ -23,6 +23,7 @@
 struct heir {
     const struct restore_options *options;
     struct backup_input input;
+    bool has_passed_trial;
 };
 
 /* The backup of an offline clone is as dangerous to the original's devices as that clone. */
@@ -95,6 +96,10 @@ static int take_world(void *context, const struct cluster *cluster,
     if (status == STATUS_CORRUPT || status == STATUS_TRUNCATED) {
         (void)backup_input_refuse(&heir->input, status);
         return ECANCELED;
+    }
+    heir->has_passed_trial = status == STATUS_OK && error == 0 && heir->options->is_trial;
+    if (heir->has_passed_trial) {
+        return ECANCELED; /* the directory is removed */
     }
     if (status == STATUS_OK || error != 0) {
         return error;
@@ -200,8 +205,12 @@ enum outcome restore_cluster(const struct restore_options *options)
                                    .passphrase_file = options->passphrase_file,
                                    .id = options->id,
                                    .at = options->at,
+                                   .is_newest = options->inspect != NULL,
                                    .consequence = "; nothing was restored"}};
     enum outcome outcome = backup_input_open(&heir.input);
+    if (outcome == OUTCOME_OK && options->inspect != NULL) {
+        outcome = options->inspect(&heir.input);
+    }
     if (outcome == OUTCOME_OK && options->directory_only) {
         outcome = restore_directory(options->file, options->directory, options->current_host,
                                     &heir.input.content, heir.input.entry != NULL);
@@ -213,5 +222,5 @@ enum outcome restore_cluster(const struct restore_options *options)
         }
     }
     backup_input_close(&heir.input);
-    return outcome;
+    return heir.has_passed_trial ? OUTCOME_OK : outcome;
 }

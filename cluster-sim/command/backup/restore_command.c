@@ -1,6 +1,7 @@
 /* `eidolon restore`: its options, for a backup file and for a restore point. */
 #include "cluster-sim/command/backup/backup.h"
 #include "cluster-sim/command/backup/repository/repository.h"
+#include "cluster-sim/command/backup/take_over.h"
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/cluster/create_command.h"
@@ -24,6 +25,37 @@ static const struct command_option backup_option = {
 static const struct command_option directory_only_option = {
     "--folder-only",
     .help = "restore only the lost directory of a cluster that still runs on its hosts"};
+static const struct command_option from_option = {
+    "--from", "REMOTE", .help = "first copy this far end of `backup --to` into the repository FILE",
+    .fallback = "FILE is complete"};
+static const struct command_option take_over_option = {
+    "--take-over", .help = "with --from: suspend the old site's world, and take its last state"};
+static const struct command_option wait_option = {
+    "--wait", "S", .help = "with --take-over: wait so long for the old site, and then ask",
+    .fallback = "30"};
+
+static enum outcome restore_from_far(const struct restore_options *options,
+                                     const struct arguments *arguments)
+{
+    const struct take_over_options far = {
+        .remote = arguments_option(arguments, &from_option),
+        .takes_over = arguments_has(arguments, &take_over_option),
+        .is_agreed = arguments_has(arguments, &yes_option),
+        .wait_s = arguments_number(arguments, &wait_option, 30),
+    };
+    if (!far.takes_over && (far.is_agreed || arguments_has(arguments, &wait_option))) {
+        return outcome_fail(OUTCOME_USAGE, "--wait and --yes need --take-over");
+    }
+    if (far.remote == NULL) {
+        return outcome_fail(OUTCOME_USAGE, "--take-over needs --from, with the far end of the old "
+                                           "site's `backup --follow --to`");
+    }
+    if (options->directory_only || (far.takes_over && (options->clone || options->at != NULL))) {
+        return outcome_fail(OUTCOME_USAGE, "--from does not go with --folder-only, nor --take-over "
+                                           "with --clone or --at: it continues the newest state");
+    }
+    return take_over_restore(options, &far);
+}
 
 /* The first argument is a cluster's directory. */
 static enum outcome restore_from_point(const struct restore_options *options, const char *at)
@@ -70,6 +102,11 @@ static enum outcome restore_command(const struct arguments *arguments)
     if (options.current_host != NULL && !hosts_is_name(options.current_host)) {
         return outcome_fail(OUTCOME_USAGE, "`%s` is not a valid [USER@]HOST", options.current_host);
     }
+    if (outcome == OUTCOME_OK &&
+        (arguments_has(arguments, &from_option) || arguments_has(arguments, &take_over_option) ||
+         arguments_has(arguments, &wait_option) || arguments_has(arguments, &yes_option))) {
+        return create_explain_place(restore_from_far(&options, arguments), &place);
+    }
     if (outcome == OUTCOME_OK && options.at != NULL && !repository_is_at(options.file)) {
         return create_explain_place(restore_from_point(&options, options.at), &place);
     }
@@ -94,7 +131,8 @@ const struct command cmd_restore = {
                "reach it. With --folder-only, name a current HOST if all were replaced since the "
                "backup. " HELP_RESTORE_POINT,
     .options = {&clone_option, &online_option, &backup_option, &at_option, &directory_only_option,
-                &passphrase_file_option, PLACE_OPTIONS},
+                &from_option, &take_over_option, &wait_option, &yes_option, &passphrase_file_option,
+                PLACE_OPTIONS},
     .example = "restore monday.save copy --clone",
     .alone = restore_command,
 };

@@ -4,7 +4,10 @@
 
 #include <stdbool.h>
 
+#include "cluster-sim/command/base/outcome.h"
 #include "cluster-sim/command/state/hosts.h"
+
+struct backup_input;
 
 struct restore_options {
     const char *file;
@@ -18,6 +21,10 @@ struct restore_options {
     const char *current_host;    /* with that: it has the roster; NULL: the backup's hosts have */
     unsigned accel;              /* enum accel */
     struct hosts hosts;          /* count 0: all nodes on this machine */
+    /* For a take-over: it sees the opened backup, and may refuse it. `id` then names a cluster, whose
+     * newest backup is taken. A trial does all the work, and leaves no directory. */
+    enum outcome (*inspect)(const struct backup_input *input);
+    bool is_trial;
 };
 
 #endif

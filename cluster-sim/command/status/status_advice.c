@@ -445,7 +445,13 @@ void status_advise(const struct cluster *cluster, const struct cluster_status *s
         fprintf(to, "  cables: %s; restore them: %s fault heal %s\n", status->faults,
                 command_name(), cluster->shown);
     }
-    if (strcmp(status->world_state, "stopped") == 0) {
+    if (status_is_taken_over(status)) {
+        say(cluster, status, 0, "  ",
+            "these disks may have the only copy of the last writes; save them: @e backup @d FILE",
+            to);
+        say(cluster, status, 0, "  ",
+            "only if the other site does not run the world: @e world resume @d", to);
+    } else if (strcmp(status->world_state, "stopped") == 0) {
         advise_world(cluster, to);
     }
     advise_roster(cluster, status, to);

@@ -223,7 +223,8 @@ void node_arp_tick(struct node *node)
     if (arp->has_gateway) {
         watch_gateway(node);
     }
-    if (node->leading) {
+    arp->is_claimed |= node_site_is_suspended(node); /* if it is resumed, it does not wait */
+    if (node->leading && !node_site_is_suspended(node)) {
         watch_address(node);
     } else {
         arp->rival = (struct arp_target){0};

@@ -17,6 +17,11 @@ const struct roster *node_roster(const struct node *node)
     return node->roster.head.generation != 0 ? &node->roster.state->current : NULL;
 }
 
+uint8_t *node_roster_scratch(const struct node *node)
+{
+    return node->roster.state->scratch.entry;
+}
+
 bool node_is_removed(const struct node *node)
 {
     return node->roster.is_removed;

@@ -34,6 +34,8 @@ void node_roster_load(struct node *node);
 bool node_roster_is_lost(const struct node *node);
 /* Before the group starts: write both copies again, which also repairs them. */
 void node_roster_save(struct node *node);
+/* An aligned disk block, for any synchronous read or write. Borrowed until the next call here. */
+uint8_t *node_roster_scratch(const struct node *node);
 /* Also for a node that takes no part. */
 void node_roster_tick(struct node *node);
 uint64_t node_roster_deadline_ns(const struct node *node);

@@ -364,6 +364,18 @@ class OneNode(Commands):
         self.assertIn("no longer counts as damaged", self.cluster.command("world", "acknowledge"))
         self.assertIsNone(self.cluster.status()["worlds"][0]["damaged_ms"])
 
+    @covers("world resume")
+    def test_a_suspended_world_resumes_after_a_question(self):
+        """test_take_over has the take-over."""
+        self.assertExit(self.cluster.try_command("world", "resume", "--yes"), FAILED,
+                        "no take-over")
+        self.cluster.execute("before_take_over = 1")
+        self.cluster.command("node", "manage", 1, "site taken")
+        wait_until(lambda: "world resume" in self.cluster.try_command("status").stdout, "it stops")
+        self.assertExit(self.cluster.try_command("world", "resume"), FAILED, "stays suspended")
+        self.cluster.command("world", "resume", "--yes")
+        self.assertEqual(self.cluster.evaluate("before_take_over"), 1)
+
     @covers("world reset")
     def test_world_that_corrupts_itself_leaves_its_node_running_and_is_reset(self):
         """RING."""

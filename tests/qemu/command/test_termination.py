@@ -21,7 +21,7 @@ COMMANDS = {
     **dict.fromkeys(
         ("deploy", "start", "status", "events", "up", "down", "ps", "attach", "session list",
          "history", "desktop", "screen", "forward list", "ntp", "upgrade", "scrub", "world reboot",
-         "world acknowledge", "world reset", "port", "shell"), ""),
+         "world acknowledge", "world resume", "world reset", "port", "shell"), ""),
     "keys rotate": "", "admin add": "ann wait.sh", "admin join": "wait.sh wait.sh",
     "admin list": "", "admin remove": "ann", "admin recover": "--cluster none",
     "monitor-key": "monitor", "ssh": "-- true", "exec": "1", "run": "wait.sh", "put": "wait.sh",

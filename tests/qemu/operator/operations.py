@@ -275,6 +275,19 @@ def reboot_cold(operator, directory):
     return Change(["world", "reboot", directory, "--cold"])
 
 
+@operation("world resume")
+def resume_world(operator, directory):
+    """The request stands in for another site's take-over."""
+    def is_suspended():
+        return world(operator)["state"] == "stopped"
+
+    def suspend():
+        operator.must("node", "manage", directory, any_node(operator), "site taken")
+        return is_suspended()
+    lab.wait_until(suspend, "it is suspended")
+    return Change(["world", "resume", directory, "--yes"], lambda: not is_suspended())
+
+
 @operation("scrub")
 def scrub(operator, directory):
     return Change(["scrub", directory])

@@ -29,6 +29,11 @@ def commands(text):
             yield command, shown
 
 
+def files(text):
+    """The name and the content of each file of the page."""
+    return re.findall(r"Save this as `(.*?)`:\n\n```\w*\n(.*?)^```$", text, re.M | re.S)
+
+
 def matches(shown, output):
     pattern = ".*".join(re.sub(r"\d+", r"\\d+", re.escape(part))
                         for part in re.split(r"\.\.\.\n?", shown))
@@ -65,8 +70,7 @@ def run(test, page, varying=()):
     directory = test.folder()
     for name in "build", "docs", "objects":
         os.symlink(os.path.join(ROOT, name), os.path.join(directory, name))
-    for name, content in re.findall(r"Save this as `(.*?)`:\n\n```\w*\n(.*?)^```$", text,
-                                    re.M | re.S):
+    for name, content in files(text):
         with open(os.path.join(directory, name), "w") as file:
             file.write(content)
 

@@ -12,6 +12,8 @@
 
 #include "cluster-sim/command/backup/backup.h"
 #include "cluster-sim/command/backup/backup_input.h"
+#include "cluster-sim/command/backup/far/old_site.h"
+#include "cluster-sim/command/backup/far/rclone.h"
 #include "cluster-sim/command/backup/follow/base.h"
 #include "cluster-sim/command/backup/follow/source.h"
 #include "cluster-sim/command/backup/repository/segments.h"
@@ -33,6 +35,9 @@ enum {
     SEGMENT_PAGES = 4096, /* then one is written early; the last epoch may exceed it */
     RETRY_MS_MIN = 2000,
     RETRY_MS_MAX = 600000,
+    FAR_POLL_MS = 25,
+    FAR_WATCH_MS_MAX = 10000, /* well within the nodes' wait after a power failure */
+    FAR_DRAIN_MS = 10000,     /* for the last segment, when the service ends */
 };
 
 static_assert((SEGMENT_PAGES + EPOCH_PAGES_WIDE) * 3ull * REPOSITORY_PAGE_BYTES < SEGMENT_BYTES_MAX,
@@ -45,20 +50,16 @@ static const struct command_option backup_every_option = {
 static const struct command_option keep_option = {
     "--keep", "DURATION", .help = "delete its own backups and segments that are older",
     .fallback = "2d"};
-
-/* A state that can be restored: a backup and the segments after it. */
-struct follow_point {
-    uint64_t backup; /* its run; 0: the stream has none yet */
-    uint64_t stream;
-    uint32_t first_segment, end_segment;
-    uint64_t digest;
-    uint64_t complete_ms; /* it has every commit from before this time of clock_waking_ms */
-};
+static const struct command_option to_option = {
+    "--to", "REMOTE",
+    .help = "keep a copy of the repository there, with rclone, and obey a take-over",
+    .fallback = "no copy"};
 
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): there is only one */
 struct service {
     struct cluster *cluster;
     struct incremental backup;
+    const char *remote; /* NULL: the repository is the far copy */
     uint64_t every_ms, backup_every_ms, keep_s;
     enum follow_state state;
     struct tail tail;
@@ -84,7 +85,11 @@ static void confirm(struct service *service, const struct follow_point *point)
 
 static void on_written(struct service *service, const struct follow_point *point)
 {
-    confirm(service, point);
+    if (service->remote != NULL) {
+        far_sender_offer(point);
+    } else {
+        confirm(service, point);
+    }
 }
 
 static void give_up_stream(struct service *service, enum follow_state state)
@@ -306,6 +311,27 @@ static enum outcome refuse_admin_keys(struct repository *repository)
     return OUTCOME_OK;
 }
 
+/* --- The far end --- */
+
+/* True: rclone is at work. */
+static bool tend_far_end(struct service *service)
+{
+    static uint64_t digest;
+    if (service->remote == NULL) {
+        return false;
+    }
+    const struct far_news news = far_sender_round();
+    const struct follow_point point =
+        news.confirmed != NULL ? *news.confirmed : (struct follow_point){0};
+    if (point.digest != digest) {
+        digest = point.digest;
+        confirm(service, &point);
+    }
+    service->backup_due_ms = news.wants_backup ? 0 : service->backup_due_ms;
+    service->is_urgent |= old_site_round(service->cluster, &service->backup.repository, &news);
+    return news.is_busy;
+}
+
 /* --- The report --- */
 
 /* Only the agent that answers anyway is told; `status` takes the newest report. */
@@ -353,12 +379,20 @@ static void serve(struct service *service)
             bytes = follow_log(service);
             tend_backups(service);
         }
-        report(service);
         const uint64_t next_ms = began_ms + (bytes >= BUSY_BYTES ? BUSY_ROUND_MS : ROUND_MS);
-        const uint64_t time_ms = clock_waking_ms();
-        sleep_ms(next_ms > time_ms && is_ending == 0 ? (unsigned)(next_ms - time_ms) : 0);
+        do {
+            const bool is_busy = tend_far_end(service);
+            report(service);
+            const uint64_t left_ms = next_ms - MIN(clock_waking_ms(), next_ms);
+            sleep_ms(is_ending != 0 ? 0 : (unsigned)MIN(left_ms, is_busy ? FAR_POLL_MS : ROUND_MS));
+        } while (is_ending == 0 && clock_waking_ms() < next_ms);
     }
     stop_child(service);
+    for (const uint64_t end_ms = clock_ms() + FAR_DRAIN_MS;
+         clock_ms() < end_ms && tend_far_end(service) &&
+         service->confirmed.digest != service->written.digest;) {
+        sleep_ms(FAR_POLL_MS);
+    }
     give_up_stream(service, FOLLOW_ENDED);
     report(service);
 }
@@ -394,6 +428,8 @@ static enum outcome run_follow(struct cluster *cluster, const struct arguments *
         passphrase_file = resolved;
     }
     service.cluster = cluster;
+    service.remote = arguments_option(arguments, &to_option);
+    TRY(service.remote != NULL ? rclone_check_remote(service.remote) : OUTCOME_OK);
     service.every_ms = 1000ull * every_s;
     service.backup_every_ms = 1000ull * backup_every_s;
     service.state = FOLLOW_RUNNING;
@@ -407,6 +443,10 @@ static enum outcome run_follow(struct cluster *cluster, const struct arguments *
         incremental_open(&service.backup, cluster, arguments_word(arguments, 1), passphrase_file,
                          false, arguments_has(arguments, &new_repository_option));
     outcome = outcome == OUTCOME_OK ? refuse_admin_keys(&service.backup.repository) : outcome;
+    if (outcome == OUTCOME_OK && service.remote != NULL) {
+        outcome = far_sender_start(service.remote, service.backup.repository.path,
+                                   (unsigned)MIN(service.every_ms, FAR_WATCH_MS_MAX));
+    }
     if (outcome == OUTCOME_OK) {
         repository_unlock(&service.backup.repository);
         serve(&service);
@@ -438,8 +478,8 @@ const struct command cmd_backup_follow = {
     .details = "It runs until it is interrupted, and the world never waits for it. `restore --at` "
                "then gives the state of a chosen second. DIR may be a node's directory on its "
                "host. Its backups lack the administrator's key. `status` shows the lag.",
-    .options = {&every_option, &backup_every_option, &keep_option, &new_repository_option,
-                &passphrase_file_option},
+    .options = {&to_option, &every_option, &backup_every_option, &keep_option,
+                &new_repository_option, &passphrase_file_option},
     .example = "backup --follow demo vault --every 1s",
     .with = run_follow,
 };

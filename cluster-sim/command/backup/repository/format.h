@@ -11,6 +11,9 @@
  *   segments/STREAM/NUMBER    a box with one Zstandard frame: struct segment_head, then page items
  *                             (replicate/world/image/delta.h). A *stream* has no gap
  *   damaged/RUN-PACK          empty: no new backup may use this pack
+ *   pruned                    if it exists, it gets a line with the name of each deleted file,
+ *                             under flock(2), for far/sender.h
+ *   take-over-*, seen-*, taken-*     far/files.h
  *   lock                      empty, for flock(2)
  *
  * A *run* is one execution of `backup`; its random number is the backup's ID. A *blob* is a page or

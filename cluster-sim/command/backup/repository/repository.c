@@ -359,6 +359,19 @@ enum outcome repository_write(struct repository *repository, const char *name, c
     return OUTCOME_OK;
 }
 
+/* If this fails, the far copy only keeps a file too many. */
+static void note_deletion(const struct repository *repository, const char *name)
+{
+    char path[PATH_MAX];
+    const int journal = open(repository_path(repository, REPOSITORY_PRUNED, path),
+                             O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (journal >= 0) {
+        (void)flock(journal, LOCK_EX);
+        (void)dprintf(journal, "%s\n", name);
+        close(journal);
+    }
+}
+
 enum outcome repository_delete(struct repository *repository, const char *name)
 {
     char path[PATH_MAX];
@@ -366,6 +379,7 @@ enum outcome repository_delete(struct repository *repository, const char *name)
     if (lstat(repository_path(repository, name, path), &about) != 0 || unlink(path) != 0) {
         return check_error(repository, "delete", name, errno == ENOENT ? 0 : errno);
     }
+    note_deletion(repository, name);
     repository->deleted_bytes += (uint64_t)about.st_size;
     return OUTCOME_OK;
 }

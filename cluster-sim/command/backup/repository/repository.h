@@ -19,6 +19,8 @@
 enum { REPOSITORY_NAME_BYTES = 64 }; /* of a path below the directory */
 enum { REPOSITORY_KEYS_MAX = 256 }; /* one for each repository that was copied into the directory */
 
+#define REPOSITORY_PRUNED "pruned" /* format.h */
+
 enum repository_use {
     REPOSITORY_READ,  /* shared lock, or none on a read-only medium */
     REPOSITORY_ADD,   /* shared lock; an absent or empty directory becomes a repository */

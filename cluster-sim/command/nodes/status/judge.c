@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/nodes/status/behind.h"
 #include "cluster-sim/command/nodes/status/leaders.h"
+#include "include/agent/management.h"
 
 /* --- One node --- */
 
@@ -303,6 +304,11 @@ bool status_stays_stopped(const struct cluster_status *status)
 bool status_is_blocked(const struct cluster_status *status)
 {
     return status->nodes[status->leader].conditions[CONDITION_WORLD_BLOCKED].text[0] != 0;
+}
+
+bool status_is_taken_over(const struct cluster_status *status)
+{
+    return strcmp(status->world_reason, MANAGEMENT_TAKEN_OVER) == 0;
 }
 
 bool status_lacks_address(const struct cluster_status *status)

@@ -234,6 +234,11 @@ enum outcome status_require_world(const struct cluster *cluster, const struct cl
                             what, status->leader, status->nodes[status->leader].missing_features,
                             command_name(), cluster->shown);
     }
+    if (status_is_taken_over(status)) {
+        return outcome_fail(OUTCOME_DEGRADED,
+                            "%s failed: the world is stopped: %s; what to do: %s status %s", what,
+                            status->world_reason, command_name(), cluster->shown);
+    }
     if (strcmp(status->world_state, "stopped") == 0 && cluster->world_program == BOOT_WORLD_LINUX) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "%s failed: the world is stopped: %s; all that it holds is kept; to "

@@ -243,6 +243,8 @@ bool status_lacks_address(const struct cluster_status *status);
 /* Does the world wait for a block that no disk can read? The state is then NO_QUORUM, as nothing
  * can be committed, although there is a leader. */
 bool status_is_blocked(const struct cluster_status *status);
+/* Has `restore --take-over` suspended the world? */
+bool status_is_taken_over(const struct cluster_status *status);
 
 /* Does the cluster wait for a world of an earlier release's kind, which its nodes cannot bear? */
 static inline bool status_needs_new_world(const struct cluster *cluster,

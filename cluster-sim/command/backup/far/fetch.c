@@ -1,0 +1,52 @@
+#include "cluster-sim/command/backup/far/fetch.h"
+
+#include "cluster-sim/command/backup/far/files.h"
+#include "cluster-sim/command/backup/far/rclone.h"
+#include "cluster-sim/command/base/progress.h"
+
+enum { BATCH_FILES = 256 };
+
+static bool fetch_kind(struct rclone_job *job, GHashTable *there, const GPtrArray *names)
+{
+    for (unsigned first = 0; first < names->len; first += BATCH_FILES) {
+        const GPtrArray batch = {names->pdata + first, MIN(names->len - first, BATCH_FILES)};
+        uint64_t bytes = 0;
+        for (unsigned at = 0; at < batch.len; at++) {
+            bytes += MAX(far_files_size(there, batch.pdata[at]), REPOSITORY_PAGE_BYTES);
+        }
+        if (progress_is_due()) {
+            progress("fetching %s: file %u of %u", (char *)batch.pdata[0], first + 1, names->len);
+        }
+        rclone_move(job, RCLONE_FETCH, &batch, bytes);
+        if (!rclone_wait(job, NULL)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum outcome far_fetch(const char *remote, const char *repository)
+{
+    struct rclone_job job = {.child = 0};
+    g_autoptr(GHashTable) there = far_files_new();
+    g_autoptr(GHashTable) none = far_files_new();
+    g_autoptr(GHashTable) here = far_files_scan(repository);
+    bool is_ok = true;
+    for (unsigned at = 0; is_ok && at < FAR_DIRECTORIES; at++) {
+        rclone_list(&job, far_directories[at]);
+        is_ok = rclone_wait(&job, there);
+    }
+    g_autoptr(GPtrArray) roots = far_files_missing(there, none, FAR_ROOT);
+    if (is_ok && roots->len == 0) {
+        return outcome_fail(OUTCOME_NOT_FOUND, "%s has no backup; check it with: rclone lsf %s",
+                            remote, remote);
+    }
+    for (enum far_kind kind = FAR_KEY; is_ok && kind <= FAR_SEGMENT; kind++) {
+        g_autoptr(GPtrArray) names = far_files_missing(there, here, kind);
+        is_ok = fetch_kind(&job, there, names);
+    }
+    return is_ok ? OUTCOME_OK
+                 : outcome_fail(OUTCOME_FAILED,
+                                "cannot copy from %s: %s; fix that, then run it again", remote,
+                                job.error);
+}
