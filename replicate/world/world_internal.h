@@ -70,6 +70,7 @@ struct world {
     struct world_cores cores;
     struct world_cluster cluster;
 
+    bool is_withdrawn;               /* within world_host_withdrawn */
     bool is_dry_run;                 /* then `hosting` is set, too */
     struct world *before_dry_run;    /* a copy of all this */
     struct dry_runs dry_runs;
