@@ -15,8 +15,9 @@ COUNT = "root.count += 1; print(root.count)"
 class TakeOver(FollowCase):
     def begin(self, nodes=1):
         self.far = self.place / "far"
-        self.follow(self.cluster(nodes, **SMALL, **PATIENT), "--to", self.far)
-        self.main.execute("root.count = 0")
+        cluster = self.cluster(nodes, **SMALL, **PATIENT)
+        cluster.execute("root.count = 0")  # so the first backup has it
+        self.follow(cluster, "--to", self.far)
         self.words = "restore", "copy", "new", "--from", self.far, "--take-over"
 
     def markers(self):
