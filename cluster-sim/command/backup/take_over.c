@@ -63,8 +63,7 @@ static enum outcome inspect_last(const struct backup_input *input)
 {
     const struct backup_content *content = &input->content;
     if (memcmp(content->facts.lineage, new_site.lineage, sizeof new_site.lineage) != 0 ||
-        (new_site.has_receipt &&
-         strcmp(content->record.stop_reason, MANAGEMENT_TAKEN_OVER) != 0)) {
+        (new_site.has_receipt && strcmp(content->record.stop_reason, MANAGEMENT_TAKEN_OVER) != 0)) {
         return outcome_fail(OUTCOME_FAILED,
                             "the newest state at %s is not that of the suspended world",
                             new_site.options->remote);

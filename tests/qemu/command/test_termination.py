@@ -38,6 +38,7 @@ COMMANDS = {
     "node add": "--spare", "node remove": "1", "node replace": "1", "node set": "1 --lead avoid",
     "fault cut": "1 outside", "fault isolate": "1", "log": "--service any", "capture": "--stop",
     "image": "1 --iso node.iso", "backup": "backup --passphrase-file wait.sh",
+    "backup --unfollow": "",
 }
 # These may end the fault, so they come last.
 CURES = {"recover": "--yes", "fault heal": "", "node stop": "1", "node kill": "1", "stop": "",
@@ -46,6 +47,7 @@ WITHOUT_CLUSTER = {"list", "host drain", "host resume",
                    "backup --list", "backup --verify", "backup --prune",
                    "create", "restore", "demo", "--version", "node install", "node run",
                    "node uninstall", "switch", "check"}
+ENDLESS = {"backup --follow"}  # it outlasts every fault
 WAITS = "#!/bin/sh\necho ready; exec sleep 1000000\n"
 
 
@@ -126,7 +128,7 @@ class Table(lab.TestCase):
 
     def test_it_has_every_command(self):
         table = pathlib.Path(ROOT, "cluster-sim/command/table.c").read_text()
-        names = {*COMMANDS, *CURES, *WITHOUT_CLUSTER}
+        names = {*COMMANDS, *CURES, *WITHOUT_CLUSTER, *ENDLESS}
         self.assertEqual(set(re.findall(r"&cmd_(\w+)", table)),
                          {re.sub("[ -]+", "_", name.lstrip("-")) for name in names})
 

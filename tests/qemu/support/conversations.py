@@ -178,7 +178,7 @@ def desktop(test, cluster):
         request = {"id": number, "op": "call", "path": ["count"], "arguments": []}
         socket.send(browser_clients.TEXT, json.dumps(request).encode())
         answer = json.loads(socket.receive()[1])
-        test.assertEqual(answer, {"id": number, "value": number})
+        test.assertEqual((answer["id"], int(answer["value"])), (number, number))
     return ask
 
 

@@ -51,7 +51,7 @@ def caller_of(call: Any) -> int | None:
 
 
 def name_of(call: Any) -> str:
-    failures, source = imports.own_module("_rpc.failures"), call.run.__self__
+    failures, source = imports.own_module("_rpc.failures"), getattr(call.run, "__self__", call)
     if hasattr(source, "alarm"):
         return f"the alarm {failures.name_of(source.alarm.target, source.alarm.method)}"
     with contextlib.suppress(Exception):  # a batch has no name, and the object may be gone
