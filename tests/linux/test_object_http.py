@@ -308,12 +308,15 @@ class Keys(HttpTest):
         self.shop.close()
         self.value("from _sessions.ports import ports\n"
                    "pending, = ports[8080].replies.pending.values()")
-        second = self.connect("").send(request)
-        self.until("pending.send")
-        third = self.connect("").send(request)
-        self.assertEqual(second.reply(), (409, -32600))
+        waiting = [self.connect("").send(request) for _ in range(8)]
+        self.until("len(pending.repeaters) == 8")
+        self.assertEqual(self.connect("").send(request).reply(), (409, -32600))
+        waiting.pop().close()
+        self.until("any(one.is_abandoned() for one in pending.repeaters)")
+        waiting.append(self.connect("").send(request))
+        self.until("not any(one.is_abandoned() for one in pending.repeaters)")
         self.value("root.shop.open()")
-        self.assertEqual(third.reply(), (200, 1))
+        self.assertEqual([one.reply() for one in waiting], [(200, 1)] * 8)
 
     def test_a_full_table_refuses_new_keys_until_old_ones_expire(self):
         self.value("from _sessions.ports import ports; replies = ports[8080].replies\n"

@@ -32,7 +32,9 @@ DEFECTS = [
         "    gate_release_epoch(world->gate, UINT64_MAX);\n    gate_discard(world->gate);\n    world->hosting = false;", "one-way", "deposed"),
     own("ring_state_outside_the_image", "replicate/world/world.c", "gate_resume(world->gate, info.transmit_released, info.console_released);",
         "gate_resume(world->gate, gate_transmit_released(world->gate), gate_console_released(world->gate));", "moves", "one-way"),
-    own("old_host_keeps_address", "replicate/world/world.c", "    world->machine->world_address_hold(world->machine->context, false);\n", "", "one-way", "moves"),
+    own("old_host_keeps_address", "replicate/world/world.c",
+        "    world->machine->world_address_hold(world->machine->context, false);\n"
+        "    world_cores_roll_back(world);\n", "    world_cores_roll_back(world);\n", "one-way", "moves"),
     own("address_is_not_refreshed", "replicate/node/health/node_arp.c",
         "node->machine->world_address_announce(node->machine->context);", "", "placement"),
     own("move_drops_the_queue", "replicate/world/world.c",
@@ -272,8 +274,8 @@ DEFECTS = [
         ': "has a healthy disk";', ": NULL;", "half-dead"),
     own("elections_without_backoff", "consensus/group_election.c", "timeout_ms *= 2;",
         "timeout_ms += 0;", "slow"),
-    own("address_taken_without_a_probe", "replicate/node/node.c",
-        "node_arp_is_claimed(node) &&", "", "placement"),
+    own("address_taken_without_a_probe", "replicate/node/node_site.c",
+        " && node_arp_is_claimed(node)", "", "placement"),
     own("world_stays_without_gateway", "replicate/node/node_placement.c",
         '"reaches the gateway"', "NULL", "placement"),
     # -- time --

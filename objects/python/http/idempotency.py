@@ -18,7 +18,6 @@ from _sessions.statuses import Failure, failure_reply
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
     from typing import Any
 
     from _sessions.statuses import Reply
@@ -28,6 +27,7 @@ if TYPE_CHECKING:
     Entry = tuple[float, int, str, bytes, int]
 
 KEY_CHARACTERS = 255
+REPEATERS_MAX = 8  # of one key: each holds a connection
 ENTRY_BYTES = 400  # that Python needs besides the key and the body
 EXPIRED_AT_ONCE = 100  # so no call pays for all that have expired since the last one
 LOST = failure_reply(errors.Refusal(errors.LOST, "the call was cut off, and may have run in part"))
@@ -45,7 +45,18 @@ class Pending:
     def __init__(self, name: Name, checksum: int, account: str, caller: Any) -> None:
         self.name, self.checksum, self.account = name, checksum, account
         self.caller = caller
-        self.send: Callable[[Reply], None] | None = None  # of a repetition that waits
+        self.repeaters: list[Any] = []  # they wait for its reply
+
+    def add(self, repeater: Any) -> None:
+        """Requests of different connections come in any order, so the last may be an old one."""
+        refusal = Failure(409, f"{REPEATERS_MAX} requests with this key wait for its reply already")
+        if len(self.repeaters) >= REPEATERS_MAX:
+            gone = next((one for one in self.repeaters if one.is_abandoned()), None)
+            if gone is None:
+                raise refusal
+            self.repeaters.remove(gone)
+            gone.send(failure_reply(refusal))
+        self.repeaters.append(repeater)
 
 
 class Table:
@@ -71,9 +82,7 @@ class Table:
         if entry:
             caller.send(entry[3:])
         elif pending:
-            earlier, pending.send = pending.send, caller.send
-            if earlier:
-                earlier(failure_reply(Failure(409, "a later request waits for this key's reply")))
+            pending.add(caller)
         elif self.bytes >= self.bytes_max or 2 * self.accounts.get(account, 0) >= self.bytes_max:
             raise Failure(429, f"the table of Idempotency-Keys is full, and keeps each for "
                           f"{self.kept_s:g} seconds; repeat the request later", errors.LIMIT)
@@ -85,8 +94,8 @@ class Table:
         if has_run:
             self.store(pending.name, (time.monotonic(), pending.checksum, pending.account, *reply))
         del self.pending[pending.name]
-        if pending.send:
-            pending.send(reply)
+        for repeater in pending.repeaters:
+            repeater.send(reply)
 
     def store(self, name: Name, entry: Entry) -> None:
         self.stored[name] = entry

@@ -189,8 +189,11 @@ TEST(test_a_limited_reference_cannot_be_widened)
     EXPECT(limited, "add", "[1]", "1");
     EXPECT(limited, "echo", "[]", "-32001");
     EXPECT(limited, "rpc.get", "['count']", "-32001");
-    EXPECT(limited, "rpc.describe", "[]",
-           "{'class':'Counter','methods':['add','self'],'values':{}}");
+    char place[PATH_MAX], description[2 * PATH_MAX];
+    assert_non_null(realpath("c", place));
+    (void)snprintf(description, sizeof description,
+                   "{'class':'Counter','methods':['add','self'],'values':{},'path':'%s'}", place);
+    EXPECT(limited, "rpc.describe", "[]", description);
     EXPECT(limited, "self", "[]", show(reference));
     EXPECT(limited, "rpc.reference", "[]", show(reference));
     EXPECT(limited, "rpc.grant", "[['echo']]", "-32001");
