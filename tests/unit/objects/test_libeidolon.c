@@ -1,6 +1,7 @@
 /* libeidolon, on real sockets. */
 #include <fcntl.h>
 #include <glob.h>
+#include <limits.h>
 #include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
