@@ -288,7 +288,7 @@ static void notify_parent(struct process *process, int status)
     process->stop_status = status;
     if (parent != NULL && (parent->actions[SIGCHLD].flags & SA_NOCLDSTOP) == 0) {
         const struct signal_info info = process_info(process, parent, SIGCHLD, status);
-        signal_send_info(parent, NULL, &info);
+        signal_send_to_parent(parent, process, &info);
     }
     task_event(processes);
 }
@@ -341,7 +341,7 @@ static bool notify_parent_of_end(const struct process *process)
     if (parent != NULL && process->exit_signal != 0 && process->exit_signal < SIGNALS) {
         const struct signal_info info =
             process_info(process, parent, process->exit_signal, process->status);
-        signal_send_info(parent, NULL, &info);
+        signal_send_to_parent(parent, process, &info);
     }
     return forgotten && !process->watched;
 }

@@ -284,6 +284,14 @@ int64_t signal_send_info(struct process *process, struct task *task, const struc
     return kept ? 0 : -EAGAIN;
 }
 
+void signal_send_to_parent(struct process *parent, const struct process *child,
+                           const struct signal_info *info)
+{
+    const struct task *creator = task_of(child->parent_task);
+    if (creator == NULL || creator->process != parent || is_kept(parent, creator, info->number))
+        (void)signal_send_info(parent, NULL, info);
+}
+
 void signals_note_group(struct process *process, int number)
 {
     for (struct task *task = process->first; task != NULL && number != 0; task = task->next)

@@ -42,6 +42,10 @@ void signal_send(struct process *process, struct task *task, int number);
 /* 0, or -EAGAIN: `info` was not queued. The signal is pending anyway, unless it is SI_QUEUE. */
 int64_t signal_send_info(struct process *process, struct task *task,
                          const struct signal_info *info);
+/* As on Linux, an ignored signal is dropped unless the task that created `child` blocks it. If
+ * the first task's mask decided, the signal could cut another task's write short. */
+void signal_send_to_parent(struct process *parent, const struct process *child,
+                           const struct signal_info *info);
 /* Call with each signal that goes to `process` as one of several, such as its group. A child that
  * it is creating meanwhile gets the signal too. */
 void signals_note_group(struct process *process, int number);

@@ -1,9 +1,11 @@
 /* A signal to a process group also reaches the child that a member is creating, and a signal to the
  * member alone does not. The member has so many page tables that others run during its fork(2). */
 #include <err.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -58,6 +60,31 @@ static int signal_member(bool whole_group)
     return WEXITSTATUS(status);
 }
 
+/* Only the first thread blocks SIGCHLD, so this one's child ends unnoticed. */
+static void *await_child(void *signals)
+{
+    struct epoll_event event;
+    (void)pthread_sigmask(SIG_UNBLOCK, signals, NULL);
+    const int events = epoll_create1(0);
+    const pid_t child = fork();
+    if (child == 0)
+        _exit(usleep(10000));
+    printf("a wait beside an ignored SIGCHLD returns %d\n", epoll_wait(events, &event, 1, 200));
+    (void)waitpid(child, NULL, 0);
+    return NULL;
+}
+
+static void fork_in_thread(void)
+{
+    pthread_t thread;
+    sigset_t signals;
+    if (sigemptyset(&signals) != 0 || sigaddset(&signals, SIGCHLD) != 0 ||
+        pthread_sigmask(SIG_BLOCK, &signals, NULL) != 0 ||
+        pthread_create(&thread, NULL, await_child, &signals) != 0 ||
+        pthread_join(thread, NULL) != 0)
+        errx(1, "fork in a thread");
+}
+
 int main(void)
 {
     const size_t bytes = (size_t)TABLES * TABLE_COVERS;
@@ -75,5 +102,6 @@ int main(void)
     }
     printf("children that missed their group's signal: %d\n", missed);
     printf("children that got their parent's signal: %d\n", handled);
+    fork_in_thread();
     return 0;
 }
