@@ -87,8 +87,9 @@ static const struct condition_type condition_types[CONDITION_KINDS] = {
     [CONDITION_ADDRESS_CONFLICT] =
         {"address-conflict", EVENT_NETWORK, true,
          "give that machine another address; if it is a router, exclude this one from proxy ARP"},
-    [CONDITION_SITE_CHECK] = {"site-check", EVENT_WORLD, true,
-                              "it resumes sooner if `backup --follow` runs, and reaches the far end"},
+    [CONDITION_SITE_CHECK] =
+        {"site-check", EVENT_WORLD, true,
+         "it resumes sooner if `backup --follow` runs, and reaches the far end"},
     [CONDITION_GATEWAY_LOST] = {"gateway-lost", EVENT_NETWORK, true,
                                 "check the router, and the switch port and VLAN of that node"},
     [CONDITION_GATEWAY_SILENT] = {"gateway-silent", EVENT_NETWORK, false,

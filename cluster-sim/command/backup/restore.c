@@ -21,8 +21,8 @@
 #include "cluster-sim/command/state/ssh_keys.h"
 
 struct heir {
-    const struct restore_options *options;
     struct backup_input input;
+    const struct restore_options *options;
     bool has_passed_trial;
 };
 

@@ -55,9 +55,9 @@ struct backup_facts {
     uint32_t lost_pages;      /* damaged on all disks, so zeros here */
     uint32_t extra_cores;     /* as in struct boot_config */
     struct retention retention;
-    uint32_t is_offline;  /* 1: of an offline clone */
-    uint8_t lineage[16];  /* include/disk/roster.h; zeros: not known */
-    uint8_t reserved[4];  /* zero */
+    uint32_t is_offline; /* 1: of an offline clone */
+    uint8_t lineage[16]; /* include/disk/roster.h; zeros: not known */
+    uint8_t reserved[4]; /* zero */
 };
 
 /* The inputs of the nodes' boot configurations, besides DIR/cluster. */

@@ -1,7 +1,8 @@
 """`backup`, `recover`, `get --at` and `scrub` on disks with damaged blocks."""
 
-import errno
+import ctypes
 import json
+import mmap
 import os
 import struct
 import subprocess
@@ -83,22 +84,22 @@ class Rescue(TestCase):
         self.assertEqual(writer.returncode, code)
 
     def is_cached(self, offset):
-        """None: this file system cannot tell."""
-        with open(self.disk(1), "rb") as disk:
-            try:
-                os.preadv(disk.fileno(), [bytearray(BLOCK)], offset, os.RWF_NOWAIT)
-            except OSError as error:
-                return False if error.errno == errno.EAGAIN else None
-        return True
+        """By mincore(2). A read with RWF_NOWAIT would itself bring the page in."""
+        with open(self.disk(1), "rb") as disk, mmap.mmap(
+                disk.fileno(), BLOCK, access=mmap.ACCESS_COPY, offset=offset) as page:
+            address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(page)))
+            flags = ctypes.c_ubyte()
+            self.assertEqual(ctypes.CDLL(None).mincore(address, BLOCK, ctypes.byref(flags)), 0)
+        return bool(flags.value & 1)
 
     def assert_scrub_drops_the_page_cache(self):
         unused = os.path.getsize(self.disk(1)) - BLOCK
         with open(self.disk(1), "r+b") as disk:
             os.pwrite(disk.fileno(), b"x" * BLOCK, unused)
-        was_cached = self.is_cached(unused)
+        self.assertTrue(self.is_cached(unused))
         self.clone.command("scrub")
-        if was_cached:
-            self.assertFalse(self.is_cached(unused))
+        kind = subprocess.check_output(["stat", "-f", "-c", "%T", self.disk(1)], text=True)
+        self.assertEqual(self.is_cached(unused), kind == "tmpfs\n")
 
     def test_each_block_comes_from_any_disk_and_the_rest_is_named(self):
         self.make_clone()
