@@ -169,7 +169,7 @@ class TestPackage(lab.TestCase):
                 ([""], sorted({"help", *(form.split()[0] for form in forms)})),
                 (["sta"], ["start", "status"]),
                 (["forward", "r"], ["remove"]),
-                (["world", ""], ["acknowledge", "isolation", "reboot", "reset"]),
+                (["world", ""], ["acknowledge", "isolation", "reboot", "reset", "resume"]),
                 (["history", "k"], ["keep"]),
                 (["history", "cl"], ["cluster/"]),
                 (["history", "keep", "cl"], ["cluster/"]),
