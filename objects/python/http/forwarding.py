@@ -95,15 +95,8 @@ class Peer:
         return text, reply
 
     def exchange(self, line: bytes) -> bytes:
-        socket, reply = self.connection.socket, bytearray()
+        socket = self.connection.socket
         client.set_deadline(socket, self.deadline)
         socket.sendall(line + b"\n", _socket.MSG_NOSIGNAL)
         socket.shutdown(_socket.SHUT_WR)
-        while not reply.endswith(b"\n"):
-            client.set_deadline(socket, self.deadline)
-            if not (piece := socket.recv(client.RECEIVE_BYTES)):
-                break
-            reply += piece
-            if len(reply) > limits.MESSAGE_BYTES + 1:
-                raise ValueError(f"it is longer than {limits.MESSAGE_BYTES} bytes")
-        return bytes(reply)
+        return bytes(client.receive_line(socket, self.deadline))

@@ -268,15 +268,22 @@ def set_deadline(socket: _socket.socket, deadline: float | None) -> None:
         socket.settimeout(seconds_until(deadline))
 
 
-def receive(socket: _socket.socket, deadline: float | None) -> Any:
+def receive_line(socket: _socket.socket, deadline: float | None) -> bytearray:
+    """It lacks its newline if the connection was closed."""
     line = bytearray()
     while not line.endswith(b"\n"):
         set_deadline(socket, deadline)
         if not (piece := socket.recv(RECEIVE_BYTES)):
-            raise ValueError("the connection was closed")
+            break
         line += piece
         if len(line) > limits.MESSAGE_BYTES + 1:
             raise ValueError(f"it is longer than {limits.MESSAGE_BYTES} bytes")
+    return line
+
+
+def receive(socket: _socket.socket, deadline: float | None) -> Any:
+    if not (line := receive_line(socket, deadline)).endswith(b"\n"):
+        raise ValueError("the connection was closed")
     reply = codec.parse(line)
     if type(reply) is not dict:
         raise ValueError("it is not a JSON object")
