@@ -4,7 +4,7 @@
 #   bin/eidolon                    the command
 #   lib/eidolon/kernel.elf         the kernel, with the world in it
 #   lib/eidolon/qemu-system-x86_64 QEMU with our patch
-#   lib/eidolon/python.tar         the Python of worlds with a system
+#   lib/eidolon/python3.*.tar      the Pythons of worlds with a system
 #   lib/eidolon/small.tar          the system of `create --system small`
 #   lib/eidolon/desktop.deb        what `create --system desktop` adds to a Debian
 #   lib/eidolon/container          the runtime that `up` sends into a world
@@ -59,7 +59,7 @@ install: $(completions)
 	$(quiet)install -s $(build)/eidolon "$(prefix)/bin/eidolon"
 	$(quiet)install $(qemu) "$(prefix)/lib/eidolon"
 	$(quiet)install -m 644 $(build)/kernel.elf "$(prefix)/lib/eidolon/kernel.elf"
-	$(quiet)install -m 644 $(build)/{python.tar,desktop.deb,container,relay} "$(prefix)/lib/eidolon"
+	$(quiet)install -m 644 $(python_archives) $(build)/{desktop.deb,container,relay} "$(prefix)/lib/eidolon"
 	$(quiet)[ ! -f $(build)/small.tar ] || install -m 644 $(build)/small.tar "$(prefix)/lib/eidolon/small.tar"
 	$(quiet)for file in $(libeidolon_files); do \
 		install -D -m 644 $(build)/libeidolon/$$file "$(prefix)/$$file" || exit 1; \
@@ -75,7 +75,7 @@ install: $(completions)
 
 # By name, never a whole tree: with PREFIX=/var, lib/eidolon also holds the disks of nodes.
 uninstall:
-	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python.tar,small.tar,desktop.deb,container,relay}
+	rm -f "$(prefix)"/lib/eidolon/{$(notdir $(qemu)),kernel.elf,python3.1{1,3}.tar,small.tar,desktop.deb,container,relay}
 	rm -f $(foreach file,$(notdir $(demo_files)),"$(prefix)/lib/eidolon/demo/$(file)")
 	rm -f "$(prefix)"/lib/eidolon/demo/__pycache__/demo_cluster.*.pyc
 	rm -f $(foreach file,$(libeidolon_files),"$(prefix)/$(file)")

@@ -69,7 +69,7 @@ $(world_run): $(world_run_objects)
 	$(call say,LD,'$@')
 	$(quiet)$(CC) $(host_flags) $^ -lslirp -o $@
 
-test-world: $(linux_image) $(world_run) $(python_archive) $(build)/small.tar
+test-world: $(linux_image) $(world_run) $(python_archives) $(build)/small.tar
 	@BUILD=$(abspath $(build)) tests/world/run
 
 # Container images without a world, for tests/qemu/compose/test_container_images.py. It is a link to
@@ -180,12 +180,12 @@ test-all:
 
 # What several stages need: no two of them build the same file.
 .PHONY: built-first
-built-first: all $(world_run) $(python_archive) $(linux_programs) $(patsubst %,$(build)/host/lib%.a,hashes kem bearssl http)
+built-first: all $(world_run) $(python_archives) $(linux_programs) $(patsubst %,$(build)/host/lib%.a,hashes kem bearssl http)
 # A test runs `make install`.
 built-first: $(manual_page) $(build)/packaging/copyright
 
 # The page in a real Chromium, against tests/web/server.py and against a world with a system.
-test-web: $(page) $(addprefix $(build)/,linux.elf small.tar python.tar world_run)
+test-web: $(page) $(python_archives) $(addprefix $(build)/,linux.elf small.tar world_run)
 	@BUILD=$(abspath $(build)) tests/web/run
 
 # Links between documents, and the files and functions that they name.
@@ -287,5 +287,5 @@ lint: $(headers_host) $(headers_guest) $(headers_linux) $(sodium_world_include)/
 	@third-party/fetch.sh $(build) --program $(open62541)
 	$(call say,LINT,'$(or $(FILES),all files)')
 	@LINT_HOST_FLAGS='$(lint_host_flags)' LINT_GUEST_FLAGS='$(lint_guest_flags)' \
-		LINT_LINUX_FLAGS='$(lint_linux_flags)' LINT_CPYTHON_FLAGS='$(cpython_flags)' \
+		LINT_LINUX_FLAGS='$(lint_linux_flags)' LINT_CPYTHON_FLAGS='$(call cpython_flags,$(cpython_default))' \
 		LINT_EXAMPLE_FLAGS='$(lint_example_flags)' tests/lint/run $(FILES)

@@ -1,7 +1,6 @@
-#define Py_BUILD_CORE
-#include "objects/python/contexts.h"
+#include "objects/python/version.h"
 
-#include <internal/pycore_interp.h>
+#include "objects/python/contexts.h"
 
 static PyObject *slots, *first;
 static PyObject *loaded;       /* its values stand in the slots, and not in it */
@@ -18,7 +17,7 @@ static void exchange(PyObject *leaving, PyObject *coming)
         PyList_SET_ITEM(leaving, i, Py_NewRef(before == NULL ? Py_None : before));
         PyList_SET_ITEM(coming, i, none);
         if (i == 0 && PyDict_Check(value))
-            Py_SETREF(PyInterpreterState_Main()->modules, Py_NewRef(value));
+            Py_SETREF(VERSION_MODULES, Py_NewRef(value));
         if (PyDict_SetItem(names, key, value) == 0)
             Py_DECREF(value);
     }

@@ -1,16 +1,13 @@
-#define Py_BUILD_CORE
-#include "objects/python/crashes.h"
+#include "objects/python/version.h"
 
-#include <internal/pycore_frame.h>
-#include <internal/pycore_interp.h>
 #include <link.h>
 #include <setjmp.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <ucontext.h>
 
+#include "objects/python/crashes.h"
 #include "objects/python/deadlines.h"
 #include "objects/python/garbage.h"
 #include "objects/python/interrupts.h"
@@ -93,18 +90,11 @@ static void probe_malloc(int number)
 static void leave_frames(void)
 {
     (void)PyGILState_Ensure();
-    PyThreadState *thread = PyThreadState_Get();
-    _PyInterpreterFrame *innermost = thread->cframe->current_frame, **link = &innermost;
+    _PyInterpreterFrame *innermost = version_take_frames(PyThreadState_Get()), **link = &innermost;
     while (*link != NULL)
         link = &(*link)->previous;
     *link = abandoned;
     abandoned = innermost;
-    thread->cframe = &thread->root_cframe;
-    thread->root_cframe.current_frame = NULL;
-    thread->root_cframe.use_tracing = 0;
-    thread->exc_info = &thread->exc_state;
-    thread->recursion_remaining = thread->recursion_limit;
-    thread->recursion_headroom = thread->tracing = thread->trash_delete_nesting = 0;
     deadlines_abandon();
 }
 
@@ -145,8 +135,11 @@ static PyObject *list_frames(void)
     for (_PyInterpreterFrame *frame = abandoned;
          frames != NULL && frame != NULL && PyList_GET_SIZE(frames) < CRASH_FRAMES_MAX;
          frame = frame->previous) {
+        if (_PyFrame_IsIncomplete(frame))
+            continue;
+        PyCodeObject *code = version_code_of(frame);
         const int offset = _PyInterpreterFrame_LASTI(frame) * (int)sizeof(_Py_CODEUNIT);
-        PyObject *one = Py_BuildValue("Oi", frame->f_code, PyCode_Addr2Line(frame->f_code, offset));
+        PyObject *one = Py_BuildValue("Oi", code, PyCode_Addr2Line(code, offset));
         if (one == NULL || PyList_Append(frames, one) != 0)
             Py_CLEAR(frames);
         Py_XDECREF(one);
@@ -166,8 +159,8 @@ PyObject *crashes_release_frames(PyObject *module, PyObject *none)
         if (frame->owner != FRAME_OWNED_BY_THREAD)
             continue;
         if (frame->stacktop < 0)
-            frame->stacktop = frame->f_code->co_nlocalsplus;
-        _PyFrame_Clear(frame);
+            frame->stacktop = version_code_of(frame)->co_nlocalsplus;
+        version_clear_frame(frame);
     }
     Py_RETURN_NONE;
 }
@@ -186,8 +179,7 @@ static void recover(void)
     PyErr_Clear();
     PyEval_SetTrace(NULL, NULL);
     PyEval_SetProfile(NULL, NULL);
-    while (_PyImport_ReleaseLock() > 0) {
-    }
+    version_release_imports();
     module_abandon_print();
     PyObject *result = PyObject_CallFunction(recover_function, "iN", (int)caught, list_frames());
     if (result == NULL || abandoned != NULL)
@@ -217,6 +209,7 @@ static void *run_thread(void *argument)
     struct base own = {.stack_end = (uintptr_t)__builtin_frame_address(0) - start.stack_bytes};
     free(argument);
     (void)sigaltstack(&alternate, NULL);
+    version_note_stack(start.stack_bytes - CRASH_HANDLER_STACK_BYTES);
     base = &own;
     if (sigsetjmp(own.beginning, true) == 0) {
         (void)start.function(start.argument);

@@ -25,18 +25,6 @@ static struct call *calls; /* that run; the interpreter's lock guards the list *
 static __thread struct call *volatile own;
 static __thread bool was_early;
 
-static int64_t now_ns(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
-}
-
-static long fact(enum python_fact which)
-{
-    return ask(PYTHON_FACT, which, NULL, 0);
-}
-
 static void begin_span(struct call *call, int64_t span_ns)
 {
     call->span_ns = span_ns;
@@ -115,8 +103,8 @@ PyObject *deadlines_call(PyObject *module, PyObject *arguments)
     long long due_ms;
     if (!PyArg_ParseTuple(arguments, "OOOL", &function, &argument, &span, &due_ms))
         return NULL;
-    int ms = span == Py_None ? 0 : _PyLong_AsInt(span);
-    if (PyErr_Occurred() != NULL)
+    int ms = 0;
+    if (span != Py_None && !PyArg_Parse(span, "i", &ms))
         return NULL;
     if (own != NULL)
         return PyErr_Format(PyExc_RuntimeError, "such a call runs in this thread already");

@@ -1,10 +1,7 @@
-#define Py_BUILD_CORE
-#include "objects/python/garbage.h"
-
-#include <internal/pycore_interp.h>
-#include <stdbool.h>
+#include "objects/python/version.h"
 
 #include "objects/python/ask.h"
+#include "objects/python/garbage.h"
 #include "objects/python/limits.h"
 #include "objects/python/lock.h"
 
@@ -23,7 +20,7 @@ static volatile bool is_postponed;
 static pid_t collector;      /* the thread between the callbacks of a collection; 0: none */
 static long room_before;     /* the most that was free since the last whole collection */
 static size_t unseen_bytes;  /* allocated since the last look at that */
-static _PyTime_t calm_until; /* so long refusals cause no whole collection */
+static int64_t calm_until;   /* so long refusals cause no whole collection */
 static PyMemAllocatorEx blocks;
 static PyObjectArenaAllocator arenas;
 
@@ -248,11 +245,6 @@ PyObject *garbage_collect_from(PyObject *module, PyObject *objects)
 
 /* --- Whole collections ------------------------------------------------------------------------ */
 
-static long fact(enum python_fact which)
-{
-    return ask(PYTHON_FACT, which, NULL, 0);
-}
-
 static long room(void)
 {
     return fact(PYTHON_FACT_MEMORY) - fact(PYTHON_FACT_MEMORY_USED) - fact(PYTHON_FACT_RESERVE);
@@ -260,10 +252,10 @@ static long room(void)
 
 static int collect_whole(void *none)
 {
-    _PyTime_t begun = _PyTime_GetMonotonicClock();
+    int64_t begun = now_ns();
     (void)none;
     PyObject *result = PyObject_CallNoArgs(collect);
-    _PyTime_t ended = _PyTime_GetMonotonicClock();
+    int64_t ended = now_ns();
     calm_until = ended + WHOLE_CALM_TIMES * (ended - begun);
     is_whole_due = false;
     Py_XDECREF(result);
@@ -281,8 +273,10 @@ static void *note(void *given, size_t bytes)
     unseen_bytes = 0;
     room_before = now > room_before ? now : room_before;
     bool is_short = now < room_before / 4 && room_before - now >= WHOLE_GROWTH_BYTES_MIN;
-    if (is_short || (given == NULL && _PyTime_GetMonotonicClock() >= calm_until))
+    if (is_short || (given == NULL && now_ns() >= calm_until)) {
         is_whole_due = Py_AddPendingCall(collect_whole, NULL) == 0;
+        version_heed_pending();
+    }
     return given;
 }
 
@@ -379,6 +373,7 @@ PyObject *garbage_watch(PyObject *module, PyObject *none)
     Py_XDECREF(callback);
     if (!is_told)
         return NULL;
+    STATE->generations[NEW].threshold = SLICE_AFTER_OBJECTS;
     PyMem_GetAllocator(PYMEM_DOMAIN_RAW, &blocks);
     PyMem_SetAllocator(PYMEM_DOMAIN_RAW, &(PyMemAllocatorEx){blocks.ctx, new_block, new_zeros,
                                                              resize_block, blocks.free});

@@ -1,19 +1,15 @@
-#define Py_BUILD_CORE
-#include "objects/python/hashes.h"
+#include "objects/python/version.h"
 
-#include <Python.h>
-
-#include <internal/pycore_dict.h>
-#include <internal/pycore_interp.h>
 #include <stddef.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 
+#include "objects/python/hashes.h"
 #include "objects/python/limits.h"
 
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* the hash of bytes */
 
-/* How CPython 3.11 looks for a place: Objects/dictobject.c, Objects/setobject.c. */
+/* How CPython looks for a place: Objects/dictobject.c, Objects/setobject.c. */
 #define PERTURB_SHIFT 5
 #define SET_LINEAR_PROBES 9
 
@@ -121,7 +117,8 @@ static void check_key(PyObject *key)
     if (PyWeakref_CheckRefExact(key))
         how = Py_TYPE(PyWeakref_GET_OBJECT(key))->tp_hash;
     bool is_plain = how == PyBaseObject_Type.tp_hash || how == PyLong_Type.tp_hash ||
-                    how == PyFloat_Type.tp_hash || how == PyCFunction_Type.tp_hash;
+                    how == PyFloat_Type.tp_hash || how == PyCFunction_Type.tp_hash ||
+                    key == Py_None;
     if (!is_plain && !PyUnicode_CheckExact(key) && !PyBytes_CheckExact(key))
         obstacle = Py_TYPE(key)->tp_name;
 }
@@ -281,5 +278,6 @@ void hashes_reseed(void)
         else if (table_of(found[i]) != NULL)
             order_dict(table_of(found[i]));
     }
+    version_rehash();
     (void)munmap(found, LIST_BYTES);
 }

@@ -1,11 +1,11 @@
-#include "objects/python/interrupts.h"
+#include "objects/python/version.h"
 
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "objects/python/ask.h"
+#include "objects/python/interrupts.h"
 #include "objects/python/limits.h"
 
 #define SIGNAL_SENT PYTHON_SIGNAL_WAKE /* also by `send`, with the number as its value */
@@ -38,8 +38,10 @@ static void signal_again(void)
 
 void interrupts_look(void)
 {
-    if (is_exposed && (marks != 0 || is_ending))
+    if (is_exposed && (marks != 0 || is_ending)) {
         (void)PyErr_SetInterruptEx(SIGNAL_SENT);
+        version_heed_pending();
+    }
 }
 
 static void on_signal(int number, siginfo_t *info, void *context)
@@ -113,8 +115,8 @@ void interrupts_shelter(void)
 /* A thread that is being ended runs no `finally` clause. */
 static void release_imports(void)
 {
-    while (is_ending && _PyImport_ReleaseLock() > 0) {
-    }
+    if (is_ending)
+        version_release_imports();
 }
 
 PyObject *interrupts_run_method(PyObject *(*function)(void *), void *argument)

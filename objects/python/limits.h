@@ -6,9 +6,12 @@
 #define LOCK_PASSES_MAX 8 /* overtakes in a row: else two I/O-bound threads could starve the rest */
 #define RANGE_STEPS_A_LOOK 1024 /* between signal and GIL checks: about 20 us of a `sum` */
 
+#define STACK_BYTES_A_LEVEL 840 /* of recursion in C: CPython allows 10,000 in 8 MiB */
+
 /* Slices (garbage.h). An object weighs 1, plus 1 per this many entries. */
 #define SLICE_ENTRIES_A_WEIGHT 4
 #define SLICE_WEIGHT_MAX 3000          /* faster than CPython's young collection */
+#define SLICE_AFTER_OBJECTS 700        /* new ones: with more, slices would not keep pace */
 #define SLICE_OBJECTS_FOR_ONE 2        /* per promotion: keeps garbage near the size of live data */
 #define SLICE_SESSION_WEIGHT_MAX 20000 /* for an ended session's namespace: about 3 ms */
 #define SLICE_OWNED_WEIGHT_MAX 200000  /* for what only that namespace holds: about 30 ms */

@@ -1,11 +1,8 @@
 /* The linker redirects CPython's calls on the GIL's two condition variables here (cpython.mk). The
  * GIL's mutex guards the queue. No system call is made under it: the holder could be preempted
  * there, and a control loop would wait for its next time slice. */
-#define Py_BUILD_CORE
-#include "objects/python/lock.h"
+#include "objects/python/version.h"
 
-#include <internal/pycore_interp.h>
-#include <internal/pycore_runtime.h>
 #include <limits.h>
 #include <linux/futex.h>
 #include <signal.h>
@@ -13,8 +10,7 @@
 
 #include "objects/python/ask.h"
 #include "objects/python/limits.h"
-
-#define LOCK (&_PyRuntime.ceval.gil)
+#include "objects/python/lock.h"
 
 int __real_pthread_cond_timedwait(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 int __wrap_pthread_cond_timedwait(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
@@ -56,11 +52,6 @@ static void wake(_Atomic uint32_t *word)
     (void)syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, INT_MAX, NULL, NULL, 0);
 }
 
-static _Atomic int *request(void)
-{
-    return &PyInterpreterState_Main()->ceval.gil_drop_request._value;
-}
-
 /* --- The queue -------------------------------------------------------------------------------- */
 
 static void enter(void)
@@ -88,12 +79,12 @@ static void wake_head(bool hurries)
     bool sleeps = atomic_exchange(word, true) == 0;
     if (!sleeps && !hurries)
         return;
-    (void)pthread_mutex_unlock(&LOCK->mutex);
+    (void)pthread_mutex_unlock(&VERSION_GIL->mutex);
     if (sleeps)
         wake(word);
     if (hurries)
         (void)ask(PYTHON_RUN_NEXT, (uint64_t)thread, NULL, 0);
-    (void)pthread_mutex_lock(&LOCK->mutex);
+    (void)pthread_mutex_lock(&VERSION_GIL->mutex);
 }
 
 static bool has_come(const struct timespec *time)
@@ -114,9 +105,8 @@ static struct timespec after_turn(void)
 /* Returns the holder's thread. */
 static pid_t ask_holder(void)
 {
-    const PyThreadState *holder = (PyThreadState *)_Py_atomic_load_relaxed(&LOCK->last_holder);
-    *request() = 1;
-    _Py_atomic_store_relaxed(&PyInterpreterState_Main()->ceval.eval_breaker, 1);
+    PyThreadState *holder = version_holder();
+    version_ask_holder(holder);
     return (pid_t)holder->native_thread_id;
 }
 
@@ -131,11 +121,11 @@ static void wait_for_lock(void)
     own.thread = self == NULL ? 0 : (pid_t)self->native_thread_id;
     has_waited = true;
     enter();
-    while (head != &own || _Py_atomic_load_relaxed(&LOCK->locked)) {
+    while (head != &own || version_holder() != NULL) {
         bool is_head = head == &own;
         pid_t holder = is_head && asks ? ask_holder() : 0;
         own.is_woken = false;
-        (void)pthread_mutex_unlock(&LOCK->mutex);
+        (void)pthread_mutex_unlock(&VERSION_GIL->mutex);
         if (comes_first && holder != 0 && holder != hurried)
             (void)ask(PYTHON_RUN_NEXT, (uint64_t)(hurried = holder), NULL, 0);
         if (is_head && (asks || !was_head))
@@ -143,7 +133,7 @@ static void wait_for_lock(void)
         was_head = was_head || is_head;
         sleep_while(&own.is_woken, false, is_head ? &until : NULL);
         asks = asks || (was_head && has_come(&until));
-        (void)pthread_mutex_lock(&LOCK->mutex);
+        (void)pthread_mutex_lock(&VERSION_GIL->mutex);
     }
     head = own.next;
     passes = own.rank == RANK_COMPUTES ? 0 : passes;
@@ -161,7 +151,7 @@ void __wrap__PyThread_cond_after(long long us, struct timespec *until)
 int __wrap_pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
                                   const struct timespec *until)
 {
-    if (!is_installed || condition != &LOCK->cond)
+    if (!is_installed || condition != &VERSION_GIL->cond)
         return __real_pthread_cond_timedwait(condition, mutex, until);
     wait_for_lock();
     return 0;
@@ -170,7 +160,7 @@ int __wrap_pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mu
 /* Who was asked for the lock does not take it back before another one has had it. */
 int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
 {
-    if (!is_installed || condition != &LOCK->switch_cond)
+    if (!is_installed || condition != &VERSION_GIL->switch_cond)
         return __real_pthread_cond_wait(condition, mutex);
     uint32_t before = takes;
     has_sleepers = true;
@@ -182,10 +172,10 @@ int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
 
 int __wrap_pthread_cond_signal(pthread_cond_t *condition)
 {
-    if (is_installed && condition == &LOCK->switch_cond) {
+    if (is_installed && condition == &VERSION_GIL->switch_cond) {
         takes++;
-    } else if (is_installed && condition == &LOCK->cond) {
-        was_asked = *request() != 0;
+    } else if (is_installed && condition == &VERSION_GIL->cond) {
+        was_asked = version_is_asked();
         wake_head(comes_first && was_asked);
     } else {
         return __real_pthread_cond_signal(condition);
@@ -193,13 +183,16 @@ int __wrap_pthread_cond_signal(pthread_cond_t *condition)
     return 0;
 }
 
+static bool is_holder(void)
+{
+    const PyThreadState *holder = version_holder();
+    return holder != NULL && holder == PyGILState_GetThisThreadState();
+}
+
 bool lock_is_changing_hands(void)
 {
-    const uintptr_t self = (uintptr_t)PyGILState_GetThisThreadState();
-    const bool is_holder = _Py_atomic_load_relaxed(&LOCK->locked) == 1 && self != 0 &&
-                           _Py_atomic_load_relaxed(&LOCK->last_holder) == self;
-    return has_waited || (is_holder && !PyGILState_Check()) ||
-           LOCK->mutex.__data.__owner == gettid() || LOCK->switch_mutex.__data.__owner == gettid();
+    return has_waited || (is_holder() && !PyGILState_Check()) ||
+           VERSION_GIL->mutex.__data.__owner == gettid() || VERSION_GIL->switch_mutex.__data.__owner == gettid();
 }
 
 void lock_note_return(void)
@@ -215,9 +208,9 @@ void lock_note_taken(void)
         wake(&takes);
     if (has_waited) { /* the queue has another head now */
         has_waited = false;
-        (void)pthread_mutex_lock(&LOCK->mutex);
+        (void)pthread_mutex_lock(&VERSION_GIL->mutex);
         wake_head(false);
-        (void)pthread_mutex_unlock(&LOCK->mutex);
+        (void)pthread_mutex_unlock(&VERSION_GIL->mutex);
     }
     if (is_to_stand)
         (void)PyEval_SaveThread();
@@ -230,7 +223,7 @@ static void on_stand(int number)
 {
     (void)number;
     is_to_stand = true;
-    if (_Py_atomic_load_relaxed(&LOCK->locked) == 1)
+    if (is_holder())
         (void)ask_holder();
 }
 

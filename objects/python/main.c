@@ -1,15 +1,10 @@
 /* The world's interpreter. With PYTHON_SERVES it serves all sessions; else it acts as `python3`.
  *
- * The linker (--wrap, cpython.mk) redirects three of CPython's calls here, four to lock.c, two
- * to entropy.c and one to crashes.c. CPython is otherwise unchanged. */
-#define Py_BUILD_CORE
-#include <Python.h>
+ * The linker (--wrap, cpython.mk) redirects a few of CPython's calls here, and to version.c, lock.c,
+ * entropy.c and crashes.c. CPython is otherwise unchanged. */
+#include "objects/python/version.h"
 
-#include <internal/pycore_ceval.h>
-#include <internal/pycore_interp.h>
-#include <internal/pycore_runtime.h>
 #include <malloc.h>
-#include <stdbool.h>
 #include <sys/prctl.h>
 
 #include "objects/python/ahead.h"
@@ -23,8 +18,8 @@
 #define HEAP_STEP_BYTES (64 << 10)  /* by which malloc grows: little, when memory is short */
 #define OWN_PAGES_BYTES (256 << 10) /* from which a block has pages of its own, to give back */
 
-PyThreadState *__real__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
-PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to);
+void __real_PyEval_AcquireThread(PyThreadState *thread);
+void __wrap_PyEval_AcquireThread(PyThreadState *thread);
 void __real_PyEval_RestoreThread(PyThreadState *thread);
 void __wrap_PyEval_RestoreThread(PyThreadState *thread);
 int __real_PyErr_CheckSignals(void);
@@ -32,21 +27,14 @@ int __wrap_PyErr_CheckSignals(void);
 
 static bool serves;
 
-/* A thread has got the lock, or (NULL) is about to give it away. */
-PyThreadState *__wrap__PyThreadState_Swap(struct _gilstate_runtime_state *lock, PyThreadState *to)
+static void on_gil_taken(PyThreadState *thread)
 {
-    PyThreadState *before = __real__PyThreadState_Swap(lock, to);
-    if (to != NULL && serves) {
-        int error = errno;
-        _PyRuntime.main_thread = to->thread_id;
-        lock_note_taken();
-        contexts_load();
-        interrupts_look();
-        errno = error;
-    } else if (serves) {
-        relief_note_release();
-    }
-    return before;
+    int error = errno;
+    _PyRuntime.main_thread = thread->thread_id;
+    lock_note_taken();
+    contexts_load();
+    interrupts_look();
+    errno = error;
 }
 
 /* Who has waited for something asks for the lock at once. CPython lets it wait a turn first, at each
@@ -57,11 +45,17 @@ void __wrap_PyEval_RestoreThread(PyThreadState *thread)
     __real_PyEval_RestoreThread(thread);
 }
 
+void __wrap_PyEval_AcquireThread(PyThreadState *thread)
+{
+    lock_note_return();
+    __real_PyEval_AcquireThread(thread);
+}
+
 /* Any code may run where C code checks for signals, so it is safe to yield the GIL there: during a
  * regular expression match, for example, or a power of large numbers. */
 int __wrap_PyErr_CheckSignals(void)
 {
-    if (serves && _Py_atomic_load_relaxed(&PyInterpreterState_Main()->ceval.gil_drop_request))
+    if (serves && version_is_asked())
         __real_PyEval_RestoreThread(PyEval_SaveThread());
     return __real_PyErr_CheckSignals();
 }
@@ -92,6 +86,7 @@ int main(int count, char **arguments)
     if (count != 2 || strcmp(arguments[1], PYTHON_SERVES) != 0)
         return run(count, arguments);
     serves = true;
+    version_watch_gil(on_gil_taken, relief_note_release);
     lock_install();
     (void)prctl(PR_SET_NAME, "eidolon"); /* `killall python3` is not meant for it */
     (void)mallopt(M_ARENA_MAX, 1);       /* others grow by mprotect, which promises nothing */

@@ -149,16 +149,13 @@ static int count_referent(PyObject *object, void *context)
 static bool may_have_only(PyObject *object, PyObject *names)
 {
     struct census census = {.count = -1}; /* its class is a referent, too */
-    PyObject *bases = Py_TYPE(object)->tp_mro;
     if (!PyType_HasFeature(Py_TYPE(object), Py_TPFLAGS_MANAGED_DICT))
         return false;
     (void)Py_TYPE(object)->tp_traverse(object, count_referent, &census);
     bool may = census.count == PyTuple_GET_SIZE(names) && !(census.count == 1 && census.has_dict);
     for (Py_ssize_t i = 0; may && i < census.count; i++) {
         PyObject *name = PyTuple_GET_ITEM(names, i);
-        may = PyUnicode_CheckExact(name);
-        for (Py_ssize_t at = 0; may && at < PyTuple_GET_SIZE(bases); at++)
-            may = !PyDict_GetItem(((PyTypeObject *)PyTuple_GET_ITEM(bases, at))->tp_dict, name);
+        may = PyUnicode_CheckExact(name) && _PyType_Lookup(Py_TYPE(object), name) == NULL;
     }
     return may;
 }

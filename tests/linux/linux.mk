@@ -66,7 +66,7 @@ endif
 endif
 
 .PHONY: test-linux-programs
-linux_test_needs := $(build)/small.tar $(build)/python.tar $(linux_image) $(linux_moved) $(linux_next) $(linux_planted) $(world_run) $(linux_programs)
+linux_test_needs := $(build)/small.tar $(python_archives) $(linux_image) $(linux_moved) $(linux_next) $(linux_planted) $(world_run) $(linux_programs)
 linux_test_needs += $(build)/relay
 test-long: $(linux_test_needs)
 test-qemu: $(linux_programs)
@@ -86,6 +86,6 @@ test-linux-programs: $(linux_test_needs)
 	@BUILD=$(abspath $(build)) tests/linux/run
 endif
 
-test-linux-suites: all $(linux_image) $(world_run) $(build)/python.tar
+test-linux-suites: all $(linux_image) $(world_run) $(python_archives)
 	@third-party/setup.sh packages-suites
 	@set -f; BUILD=$(abspath $(build)) tests/linux/suites/run $(linux_suites)

@@ -41,8 +41,8 @@ def library(root):
 
 def system():
     """The pinned Python, with this machine's tools and shared libraries."""
-    subprocess.run([FETCH, BUILD, "python", "python-tests"], check=True, stdout=subprocess.DEVNULL)
-    root = os.path.join(BUILD, "third-party", "python")
+    subprocess.run([FETCH, BUILD, "python3.11", "python-tests"], check=True, stdout=subprocess.DEVNULL)
+    root = os.path.join(BUILD, "third-party", "python3.11")
     files = dict([*library(root), *library(root + "-tests")])
     files[PYTHON] = root + "/usr/bin/python3.11"
     binaries = [files[PYTHON], *(path for path in files.values() if path.endswith(".so"))]

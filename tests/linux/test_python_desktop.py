@@ -26,7 +26,7 @@ server.listen()
 
 def part_of_python(is_page):
     made = io.BytesIO()
-    with tarfile.open(os.path.join(world.BUILD, "python.tar")) as whole, \
+    with tarfile.open(os.path.join(world.BUILD, world.PYTHON_TAR)) as whole, \
             tarfile.open(fileobj=made, mode="w", format=tarfile.GNU_FORMAT) as part:
         for member in whole:
             if ("/python/page/" in member.name) == is_page:

@@ -14,7 +14,7 @@ static const struct {
     [OWN_FILE_KERNEL] = {"kernel", "kernel.elf", "../lib/eidolon/kernel.elf"},
     [OWN_FILE_DEMO] = {"demonstration", "../cluster-sim/demo", "../lib/eidolon/demo/demo"},
     [OWN_FILE_SMALL_SYSTEM] = {"small system", "small.tar", "../lib/eidolon/small.tar"},
-    [OWN_FILE_PYTHON] = {"Python", "python.tar", "../lib/eidolon/python.tar"},
+    [OWN_FILE_PYTHON] = {"Python", "python3.13.tar", "../lib/eidolon/python3.13.tar"},
     [OWN_FILE_QEMU] = {"QEMU", "qemu-system-x86_64", "../lib/eidolon/qemu-system-x86_64"},
     [OWN_FILE_DESKTOP] = {"desktop package", "desktop.deb", "../lib/eidolon/desktop.deb"},
     [OWN_FILE_CONTAINER] = {"container runtime", "container", "../lib/eidolon/container"},

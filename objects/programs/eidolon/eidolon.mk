@@ -6,4 +6,4 @@ $(world_command): $(call objects_of,musl,$(sort $(wildcard objects/programs/eido
 	$(call say,LD,'$@')
 	$(quiet)musl-gcc -static -s -Wl,--gc-sections $(filter %.o,$^) $(filter %.a,$^) -o $@
 
-$(python_archive): $(world_command)
+$(python_archives): $(world_command)

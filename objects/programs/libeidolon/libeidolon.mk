@@ -22,15 +22,15 @@ $(eval $(call third_party_library,musl,jansson,libjansson.a,$(jansson_files)))
 $(eval $(call archive_rule,$(build)/musl/libeidolon.a,$(call objects_of,musl,$(libeidolon_sources))))
 
 # One object that exports only the public names. It is optimized as a whole, since calls are slow
-# under emulation.
+# under emulation. It is compiled for the older C library, that of Python 3.11.
 $(build)/libeidolon/lib/libeidolon.a: $(libeidolon_sources) $(wildcard objects/programs/libeidolon/*.h) \
 		include/world/object_servers.h include/world/withdrawals.h \
 		objects/programs/libeidolon/libeidolon.mk \
-		$(jansson_include)/jansson.h $(cpython_stamp) \
+		$(jansson_include)/jansson.h $(sources_dir)/python3.11.stamp \
 		$(linux_include)/stamp
 	$(call say,CC,'objects/programs/libeidolon')
 	@mkdir -p $(@D) $(build)/host
-	$(quiet)$(CC) $(cpython_flags) -D_GNU_SOURCE -isystem $(jansson_include) -O2 -fPIC -flto \
+	$(quiet)$(CC) $(call cpython_flags,3.11) -D_GNU_SOURCE -isystem $(jansson_include) -O2 -fPIC -flto \
 		-fno-semantic-interposition --param max-inline-insns-auto=60 -flto-partition=one \
 		-r $(libeidolon_sources) -o $(build)/host/libeidolon.o
 	$(quiet)$(CC) -O2 -fPIC -flto -flto-partition=one -flinker-output=nolto-rel \
@@ -45,5 +45,5 @@ $(build)/libeidolon/lib/pkgconfig/eidolon.pc: objects/programs/libeidolon/eidolo
 	@mkdir -p $(@D)
 	@sed 's/@RELEASE@/$(release)/' $< >$@
 
-$(python_archive): $(libeidolon)
+$(python_archives): $(libeidolon)
 lint: $(build)/libeidolon/include/eidolon.h

@@ -4,15 +4,16 @@ import os
 import site
 import sys
 
-INSTALLED = ("/usr/local/lib/python3.11/dist-packages", "/usr/local/lib/python3.11/site-packages",
-             "/usr/lib/python3.11/site-packages")
+PYTHON = "python{}.{}".format(*sys.version_info)
+INSTALLED = (f"/usr/local/lib/{PYTHON}/dist-packages", f"/usr/local/lib/{PYTHON}/site-packages",
+             f"/usr/lib/{PYTHON}/site-packages")
 DEBIAN = "/usr/lib/python3/dist-packages"  # for whichever version `python3` has
 
 
 def installed_path() -> list[str]:
     """Also where nothing is yet: a session may be older than the system's first package."""
     link = os.path.basename(os.path.realpath("/usr/bin/python3"))
-    return [*INSTALLED, DEBIAN] if link in ("python3", "python3.11") else [*INSTALLED]
+    return [*INSTALLED, DEBIAN] if link in ("python3", PYTHON) else [*INSTALLED]
 
 
 # The interpreter of sessions (main.c) gives each session its path.

@@ -32,8 +32,8 @@ def release_locks(job: session.Job | None) -> None:
                 continue
             if getattr(getattr(sys.modules.get(name), "__spec__", None), "_initializing", False):
                 del sys.modules[name]
-            lock.count = 1
-            lock.release()
+            while lock.owner == _thread.get_ident():
+                lock.release()
     changing: Any = folders.changing
     while changing._is_owned():
         folders.ended = folders.begun

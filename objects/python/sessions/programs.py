@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 OURS = os.path.dirname(os.path.dirname(__file__))
 HIDDEN = (f"{OURS}/_sessions/", f"{OURS}/_rpc/", f"{OURS}/eidolon.py", f"{OURS}/_control.py",
-          f"{sys.base_prefix}/lib/python311.zip/codeop")
+          "{}/lib/python{}{}.zip/codeop".format(sys.base_prefix, *sys.version_info))
 HOW_TO_LEAVE = "The session lives on. Ctrl-] detaches from it; sys.exit() ends it."
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import _thread
 import threading
+from functools import partial
 
 import _world
 
-from _sessions import imports, programs, session, tree
+from _sessions import imports, programs, session, tree, version
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,7 +33,8 @@ def enter(job: session.Job) -> None:
 def leave() -> None:
     _world.enter(imports.first_context)
     session.jobs.pop(_thread.get_ident(), None)
-    inside._active.pop(_thread.get_ident(), None)
+    if (thread := inside._active.pop(_thread.get_ident(), None)) is not None:
+        version.end_with_caller(thread)  # a job's own, or one that has crashed
 
 
 def finish() -> None:
@@ -66,15 +68,23 @@ def run(job: session.Job, function: Callable[..., object], arguments: tuple[Any,
         finish()
 
 
-def start(function: Callable[..., object], arguments: tuple[Any, ...],
-          keywords: dict[str, Any] | None = None, /) -> int:
-    """Start a thread, as `_thread.start_new_thread` does."""
+def in_job(function: Callable[..., object], arguments: tuple[Any, ...],
+           keywords: dict[str, Any]) -> Callable[[], object]:
+    """What a new thread must call, to work for the calling thread's job."""
     if _thread.get_ident() in tree.barred_threads:
         raise tree.Barred
     job = session.jobs.get(_thread.get_ident())
-    if job is None or not callable(function) or not isinstance(arguments, tuple):
-        return start_plain(function, arguments, keywords or {})
-    return start_plain(run, (job, function, arguments, keywords or {}))
+    if job is None:
+        return partial(function, *arguments, **keywords)
+    return partial(run, job, function, arguments, keywords)
+
+
+def start(function: Callable[..., object], arguments: tuple[Any, ...],
+          keywords: dict[str, Any] | None = None, /) -> int:
+    """Start a thread, as `_thread.start_new_thread` does."""
+    if not callable(function) or not isinstance(arguments, tuple):
+        return start_plain(function, arguments, keywords or {})  # which refuses
+    return start_plain(in_job(function, arguments, keywords or {}), ())
 
 
 def report_exception(told: Any) -> None:
@@ -98,6 +108,6 @@ def enumerate_own() -> list[threading.Thread]:
 
 def install() -> None:
     vars(_thread).update(start_new_thread=start, start_new=start)
-    vars(threading).update(_start_new_thread=start, excepthook=report_exception,
-                           main_thread=main_thread, enumerate=enumerate_own,
-                           active_count=lambda: len(enumerate_own()))
+    vars(threading).update(excepthook=report_exception, main_thread=main_thread,
+                           enumerate=enumerate_own, active_count=lambda: len(enumerate_own()))
+    version.intercept_threads(lambda function: in_job(function, (), {}))

@@ -35,7 +35,7 @@ class Suite(suite_cpython.Suite):
     BEFORE = FIND_INNER_TESTS
 
     def archives(self):
-        return [*super().archives(), os.path.join(world.BUILD, "python.tar")]
+        return [*super().archives(), os.path.join(world.BUILD, "python3.11.tar")]
 
     def script(self, unit, tests=None):
         return ADD_TESTS + super().script(unit, tests)

@@ -20,7 +20,8 @@ from sets import on_qemu, release, slow
 # What `make install` needs of a build folder.
 BUILT = ("container", "cpython", "libeidolon", "musl", "relay",
          "desktop.deb", "eidolon", "guest", "host", "include", "kernel.elf", "linux",
-         "linux.elf", "page", "python.tar", "qemu-licences", "qemu-system-x86_64", "setup.stamp",
+         "linux.elf", "page", "python3.11.tar", "python3.13.tar",
+         "qemu-licences", "qemu-system-x86_64", "setup.stamp",
          "small.tar", "third-party", "world")
 
 

@@ -137,7 +137,7 @@ class WithoutOurQemu(lab.TestCase):
     def setUp(self):
         self.place = self.folder()
         shutil.copy(EIDOLON, self.place)
-        for name in ("kernel.elf", "small.tar", "python.tar"):
+        for name in ("kernel.elf", "small.tar", "python3.13.tar"):
             os.symlink(os.path.join(BUILD, name), os.path.join(self.place, name))
 
     def command(self, *words, **environment):

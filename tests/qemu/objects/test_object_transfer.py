@@ -16,7 +16,7 @@ from scenario import covers
 from sets import release
 
 MANIFEST = "/usr/lib/eidolon/python/manifest"
-PYTHON_TAR = os.path.join(os.path.dirname(EIDOLON), "python.tar")
+PYTHON_TAR = os.path.join(os.path.dirname(EIDOLON), "python3.13.tar")
 SHOP = """
 import os, socket, sqlite3, struct
 class Account:

@@ -5,11 +5,11 @@ from importlib.machinery import PathFinder
 from importlib.util import module_from_spec
 
 # This directory cannot be on sys.path: it has parts of another Python's standard library.
-_LIBRARY = "/usr/lib/eidolon/python/lib/python3.11"
+_LIBRARY = "/usr/lib/eidolon/python/lib"
 
-_spec = PathFinder.find_spec("_rpc", [_LIBRARY])
+_spec = PathFinder.find_spec("_rpc", [f"{_LIBRARY}/python{one}" for one in ("3.13", "3.11")])
 if _spec is None or sys.version_info < (3, 10):
-    raise ImportError(f"the module eidolon needs Python 3.10 or later, and {_LIBRARY}/_rpc")
+    raise ImportError(f"the module eidolon needs Python 3.10 or later, and _rpc below {_LIBRARY}")
 sys.modules.setdefault("_rpc", module_from_spec(_spec))
 
 from _rpc.api import *  # noqa: E402, F401, F403
