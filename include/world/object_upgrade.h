@@ -9,6 +9,10 @@
 #define OBJECT_UPGRADE_QUERY "python-stopped"
 /* Let all sessions run again. The loss stays until `restored-N`, which implies this. */
 #define OBJECT_UPGRADE_FINISH "python-resume"
+/* Keep the present files for the processes that use them (objects/world/python/installation.h). */
+#define OBJECT_UPGRADE_RETIRE "python-retire"
+/* The same once the interpreter has ended; then remove the files, except the manifest. */
+#define OBJECT_UPGRADE_CLEAR "python-clear"
 
 #define OBJECT_UPGRADE_BUSY "an interpreter is still ending" /* repeat the request */
 #define OBJECT_UPGRADE_NONE "no upgrade is under way"

@@ -15,6 +15,7 @@
 #include "objects/world/boot/boot.h"
 #include "objects/world/defects.h"
 #include "objects/world/python/desktop.h"
+#include "objects/world/python/installation.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/python.h"
 #include "objects/world/python/requests.h"
@@ -81,6 +82,7 @@ const struct syscall_hooks syscall_hooks = {.clone = seats_hand_on,
                                             .prctl = answer_prctl,
                                             .is_admin_port = is_admin_port,
                                             .undone = defects_forbid_call,
+                                            .view = installation_view,
                                             .close = seats_note_close,
                                             .may_map = seats_may_take,
                                             .unmapped = seats_give_back,

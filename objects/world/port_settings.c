@@ -19,6 +19,7 @@
 #include "objects/world/boot/boot.h"
 #include "objects/world/health.h"
 #include "objects/world/port/answer.h"
+#include "objects/world/python/installation.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/servers.h"
 #include "objects/world/services/open_ports_file.h"
@@ -42,6 +43,10 @@ static const char *apply(struct word word)
         return loss_begin_upgrade();
     if (word_is(word, OBJECT_UPGRADE_QUERY))
         return loss_query_upgrade();
+    if (word_is(word, OBJECT_UPGRADE_RETIRE))
+        return installation_retire();
+    if (word_is(word, OBJECT_UPGRADE_CLEAR))
+        return installation_clear();
     if (word_is(word, OBJECT_UPGRADE_FINISH)) {
         loss_finish_upgrade();
         return NULL;

@@ -15,6 +15,7 @@ static const struct {
     [OWN_FILE_DEMO] = {"demonstration", "../cluster-sim/demo", "../lib/eidolon/demo/demo"},
     [OWN_FILE_SMALL_SYSTEM] = {"small system", "small.tar", "../lib/eidolon/small.tar"},
     [OWN_FILE_PYTHON] = {"Python", "python3.13.tar", "../lib/eidolon/python3.13.tar"},
+    [OWN_FILE_PYTHON_OLD] = {"Python 3.11", "python3.11.tar", "../lib/eidolon/python3.11.tar"},
     [OWN_FILE_QEMU] = {"QEMU", "qemu-system-x86_64", "../lib/eidolon/qemu-system-x86_64"},
     [OWN_FILE_DESKTOP] = {"desktop package", "desktop.deb", "../lib/eidolon/desktop.deb"},
     [OWN_FILE_CONTAINER] = {"container runtime", "container", "../lib/eidolon/container"},

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/nodes/kernel.h"
 #include "cluster-sim/command/rootfs/boot/first_boot.h"
 #include "cluster-sim/command/rootfs/prepare.h"
+#include "cluster-sim/command/rootfs/python.h"
 #include "cluster-sim/command/state/cores.h"
 #include "cluster-sim/command/state/host_space.h"
 
@@ -25,8 +26,8 @@ static const struct command_option ntp_option = {
     "--ntp", "ADDRESS", .help = "NTP server of the nodes, as IPV4[:PORT]", .fallback = "none"};
 static const struct command_option system_option = {
     "--system", "FILE",
-    .help = "root file system: small, debian (also debian12), debian13, desktop (a graphical "
-            "Debian 12), a directory, a tar archive, a container image from `docker save`, or "
+    .help = "root file system: small, debian (also debian13), debian12, desktop (a graphical "
+            "Debian 13), a directory, a tar archive, a container image from `docker save`, or "
             "docker://IMAGE, which needs skopeo; a Debian needs mmdebstrap",
     .fallback = "small"};
 static const struct command_option env_option = {
@@ -34,7 +35,7 @@ static const struct command_option env_option = {
     .fallback = "none", .list = OPTION_VARIABLES};
 static const struct command_option package_option = {
     "--package", "NAME",
-    .help = "Debian package to install, with --system debian, debian13 or desktop; may be repeated",
+    .help = "Debian package to install, with --system debian, debian12 or desktop; may be repeated",
     .fallback = "none", .list = OPTION_PACKAGES};
 static const struct command_option cpu_option = {
     "--cpu", "LEVEL", .help = "x86-64-v2, or x86-64-v3 with AVX2", .fallback = "x86-64-v2"};
@@ -141,9 +142,10 @@ static enum outcome choose_system(const struct arguments *arguments, struct crea
         options->system = "small";
         options->system_is_ready = true; /* even if a file here has that name */
     } else if (arguments->variable_count > 0 || arguments->package_count > 0 ||
-               arguments_has(arguments, &create_size_option)) {
+               arguments_has(arguments, &create_size_option) ||
+               arguments_has(arguments, &python_option)) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--size, --env and --package need a kernel of Eidolon, and "
+                            "--size, --env, --package and --python need a kernel of Eidolon, and "
                             "EIDOLON_KERNEL names none; unset that variable");
     }
     return OUTCOME_OK;
@@ -197,7 +199,7 @@ const struct command cmd_create = {
     .options = {&nodes_option, &cores_option, &create_size_option, &create_memory_option,
                 &create_world_memory_option, &create_disk_option, &heartbeat_option,
                 &election_timeout_option, &ntp_option, &system_option, &env_option, &package_option,
-                &cpu_option, &protection_keys_option, PLACE_OPTIONS},
+                &python_option, &cpu_option, &protection_keys_option, PLACE_OPTIONS},
     .example = "create demo --system debian --world-memory 2048",
     .alone = create_command,
 };

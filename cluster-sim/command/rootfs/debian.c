@@ -26,8 +26,8 @@ const struct debian_release *debian_release_of(const char *system)
     static const struct {
         const char *keyword;
         const struct debian_release *release;
-    } systems[] = {{"debian", &bookworm},
-                   {"desktop", &bookworm},
+    } systems[] = {{"debian", &trixie},
+                   {"desktop", &trixie},
                    {"debian12", &bookworm},
                    {"debian13", &trixie}};
     for (size_t at = 0; at < sizeof systems / sizeof *systems; at++) {
@@ -52,7 +52,7 @@ enum outcome debian_check_packages(const struct arguments *arguments, bool is_de
 {
     if (arguments->package_count > 0 && !is_debian) {
         return outcome_fail(OUTCOME_USAGE,
-                            "--package needs --system debian, debian13 or desktop; add packages to "
+                            "--package needs --system debian, debian12 or desktop; add packages to "
                             "another system where you build it, or later in the world");
     }
     for (unsigned at = 0; at < arguments->package_count; at++) {

@@ -15,6 +15,7 @@
 #include "cluster-sim/command/rootfs/image/image.h"
 #include "cluster-sim/command/rootfs/image/reference.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/python.h"
 #include "cluster-sim/command/rootfs/settings.h"
 #include "cluster-sim/command/rootfs/system_file.h"
 #include "cluster-sim/command/state/sizes.h"
@@ -39,7 +40,7 @@ const struct command_option create_disk_option = {
     "--disk", "MIB", .help = "size of each node's disk, a sparse file", .fallback = "512"};
 
 #define KINDS                                                                           \
-    "--system takes `debian`, `debian13`, `desktop`, `small`, a root file system as a " \
+    "--system takes `debian`, `debian12`, `desktop`, `small`, a root file system as a " \
     "directory or a tar, what `docker save` writes, or docker://IMAGE"
 
 #define NO_SYSTEM "`%s` cannot be a world's system: %s"
@@ -291,11 +292,11 @@ static enum outcome fit(const struct arguments *arguments, enum source source, u
     return OUTCOME_OK;
 }
 
-static enum outcome add_python(struct stretch *tar, const char *directory)
+static enum outcome add_python(struct stretch *tar, unsigned minor, const char *directory)
 {
     char path[PATH_MAX];
     struct stretch python;
-    TRY(own_file_find(OWN_FILE_PYTHON, path));
+    TRY(own_file_find(python_archive(minor), path));
     const char *wrong = open_named(path, &python);
     wrong = wrong == NULL ? system_file_join(tar, python) : wrong;
     close(python.file);
@@ -354,6 +355,8 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
     struct stretch tar;
     json_t *config = NULL;
     uint64_t bytes = 0;
+    unsigned minor;
+    TRY(python_parse(arguments, &minor));
     TRY(check_variables(arguments));
     TRY(debian_check_packages(arguments, is_debian(source)));
     TRY(create_check_place(options->directory));
@@ -375,7 +378,7 @@ enum outcome rootfs_prepare(const struct arguments *arguments, struct create_opt
         return outcome_fail(OUTCOME_FAILED, NO_SYSTEM, named, wrong);
     }
     TRY(fit(arguments, source, bytes, options));
-    TRY(add_python(&tar, options->directory));
+    TRY(add_python(&tar, minor != 0 ? minor : python_for_tar(tar), options->directory));
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;
     options->system_is_ready = source == SOURCE_SMALL;
@@ -395,7 +398,7 @@ enum outcome rootfs_prepare_small(struct create_options *options)
     if (wrong != NULL) {
         return outcome_fail(OUTCOME_FAILED, "%s cannot be a world's system: %s", path, wrong);
     }
-    enum outcome outcome = add_python(&tar, options->directory);
+    enum outcome outcome = add_python(&tar, PYTHON_MINOR, options->directory);
     options->system_is_ready = true;
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", tar.file);
     options->system = path;

@@ -134,6 +134,13 @@ uint64_t sizes_promised_bytes(const struct cluster *cluster, uint64_t programs_b
     return is_promised && programs_bytes < bound ? bound - programs_bytes : 0;
 }
 
+unsigned sizes_python_reserve_mib(const struct cluster *cluster)
+{
+    enum { SHARE = 8, MIB_MAX = 32 };
+    const unsigned mib = cluster->world_memory_mib / SHARE;
+    return mib < MIB_MAX ? mib : MIB_MAX;
+}
+
 enum outcome sizes_check(const struct cluster *cluster)
 {
     unsigned world_most = world_mib_most(cluster);

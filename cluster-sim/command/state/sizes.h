@@ -19,6 +19,9 @@ MUST_CHECK enum outcome sizes_bound_programs(struct cluster *cluster, unsigned p
  * rest of their bound, if that is at most half of the world (objects/linux/memory/frames.h). */
 uint64_t sizes_promised_bytes(const struct cluster *cluster, uint64_t programs_bytes);
 
+/* What is not for files or large objects: PYTHON_RESERVE_SHARE, up to PYTHON_RESERVE_BYTES_MAX. */
+unsigned sizes_python_reserve_mib(const struct cluster *cluster);
+
 /* The least memory of a node for this world and disk; never more than earlier releases asked for. */
 unsigned sizes_memory_mib_least(const struct cluster *cluster);
 

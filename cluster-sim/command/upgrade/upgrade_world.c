@@ -6,12 +6,12 @@
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
-#include "cluster-sim/command/history/objects/python_files.h"
 #include "cluster-sim/command/nodes/status/system_look.h"
 #include "cluster-sim/command/nodes/world_tree.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "cluster-sim/command/upgrade/compat/old_worlds.h"
 #include "cluster-sim/command/upgrade/upgrade_page.h"
+#include "cluster-sim/command/upgrade/upgrade_python.h"
 #include "cluster-sim/command/upgrade/upgrade_services.h"
 
 enum { PAGE_FREE_MIB = 4 }; /* with less, a file of the web page might be left incomplete */
@@ -62,14 +62,8 @@ enum outcome upgrade_world(const struct cluster *cluster, const struct cluster_s
                  "MiB free in the world, and a writable /usr/lib/eidolon; then: %s upgrade %s",
                  needed_mib, command_name(), cluster->shown);
     }
-    struct python_files files = {.is_current = true};
     if (look.python >= PYTHON_THERE && result != UPGRADE_REFUSED) {
-        TRY(python_files_look(cluster, "upgrade", &files));
-    }
-    if (!files.is_current) {
-        printf("the world keeps its older Python and OpenSSL; to move its objects into this "
-               "release's: %s object upgrade %s\n",
-               command_name(), cluster->shown);
+        TRY(upgrade_python(cluster));
     }
     return old_worlds_add_python(cluster, &look);
 }

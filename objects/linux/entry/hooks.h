@@ -10,6 +10,8 @@
 #include <stdint.h>
 
 struct file;
+struct inode;
+struct path_lookup;
 struct process;
 struct task;
 
@@ -23,6 +25,9 @@ struct syscall_hooks {
     /* An epoch was undone after a defect (entry_undos_seen), and the call `number` is next. True: the
      * process has been killed, and the call is not made. */
     bool (*undone)(uint64_t number);
+    /* A lookup has reached a directory. Returns it, or the one of the same volume that replaces it
+     * in this view (process_view). An executable's loader is sought in the view that it will get. */
+    struct inode *(*view)(const struct path_lookup *lookup, uint64_t view);
 
     /* The rest is called only in processes that have `is_builtin` set, and the last two also in
      * those with a `server_stage`. */

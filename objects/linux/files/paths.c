@@ -24,7 +24,9 @@ static int64_t resolve_from(int from, const char *path, bool follow, uint32_t bo
                             struct probe *probe, struct path_lookup *lookup)
 {
     struct process *process = process_current();
-    struct search search = {*process_root(process), *process_cwd(process), follow, bounds, probe};
+    const bool has_view = probe == NULL && (bounds & PATH_WITHOUT_VIEW) == 0;
+    struct search search = {*process_root(process), *process_cwd(process), follow, bounds, probe,
+                            has_view ? process_view(process) : 0};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);
         if (file == NULL || file->inode == NULL || !S_ISDIR(file->inode->mode))
@@ -58,18 +60,14 @@ int64_t path_resolve(int from, uint64_t path, bool follow, struct path_lookup *l
     return path_resolve_within(from, path, follow, 0, lookup);
 }
 
-int64_t path_resolve_own(const struct process *process, const char *path,
-                         struct path_lookup *lookup)
+int64_t path_find_own(const struct process *process, const char *path, uint64_t view,
+                      struct path_lookup *lookup)
 {
     const struct context *context = context_of(process);
     const struct search search = {context != NULL ? *context->root : process->root,
-                                  context != NULL ? *context->cwd : process->cwd, .follow = true};
-    return tree_search(&search, path, lookup);
-}
-
-int64_t path_find_own(const struct process *process, const char *path, struct path_lookup *lookup)
-{
-    int64_t error = path_resolve_own(process, path, lookup);
+                                  context != NULL ? *context->cwd : process->cwd, .follow = true,
+                                  .view = view};
+    int64_t error = tree_search(&search, path, lookup);
     return error == 0 && lookup->inode == NULL ? -ENOENT : error;
 }
 
@@ -103,7 +101,7 @@ int64_t path_find_copied(int from, const char *path, int flags, struct path_look
 {
     if ((flags & AT_EMPTY_PATH) == 0 || *path != 0) {
         const bool follow = (flags & AT_SYMLINK_NOFOLLOW) == 0;
-        int64_t error = resolve_from(from, path, follow, 0, NULL, lookup);
+        int64_t error = resolve_from(from, path, follow, flags & PATH_WITHOUT_VIEW, NULL, lookup);
         return error == 0 && lookup->inode == NULL ? -ENOENT : error;
     }
     struct path location = *process_cwd(process_current());

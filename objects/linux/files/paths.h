@@ -15,16 +15,16 @@ int64_t path_resolve(int from, uint64_t path, bool follow, struct path_lookup *l
 int64_t path_find(int from, uint64_t path, bool follow, struct path_lookup *lookup);
 /* `flags` as the calls with `at` have them: AT_EMPTY_PATH, AT_SYMLINK_NOFOLLOW. */
 int64_t path_find_flags(int from, uint64_t path, int flags, struct path_lookup *lookup);
-/* Likewise, for a path that the caller has copied from user memory. */
+/* Likewise, for a path that the caller has copied from user memory. A further flag: */
+#define PATH_WITHOUT_VIEW (1 << 30) /* process_view does not apply */
 int64_t path_find_copied(int from, const char *path, int flags, struct path_lookup *lookup);
 
 /* As path_resolve, within `bounds` (struct search). */
 int64_t path_resolve_within(int from, uint64_t path, bool follow, uint32_t bounds,
                             struct path_lookup *lookup);
-/* Resolve a string of the Linux layer as `process` would, following symlinks. */
-int64_t path_resolve_own(const struct process *process, const char *path,
-                         struct path_lookup *lookup);
-int64_t path_find_own(const struct process *process, const char *path, struct path_lookup *lookup);
+/* Find a string of the Linux layer as `process` would, following symlinks, but in `view`. */
+int64_t path_find_own(const struct process *process, const char *path, uint64_t view,
+                      struct path_lookup *lookup);
 
 /* For create, rename and unlink: never follows a final symlink, even with a trailing slash. */
 int64_t path_resolve_name(int from, uint64_t path, struct path_lookup *lookup);

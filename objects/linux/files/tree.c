@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/files/acl.h"
 #include "objects/linux/files/inode_operations.h"
 #include "objects/linux/files/xattr.h"
@@ -109,6 +110,8 @@ static int64_t go_down(const struct walk *walk, struct path_lookup *lookup)
         inode_operations_of(dir)->lookup(dir, lookup->name);
     const struct dentry *dentry = directory_lookup(dir, lookup->name);
     lookup->inode = dentry == NULL ? NULL : dentry->inode;
+    if (walk->search->view != 0 && lookup->inode != NULL && S_ISDIR(lookup->inode->mode))
+        lookup->inode = syscall_hooks.view(lookup, walk->search->view);
     if (lookup->inode == NULL || lookup->inode->mounts == NULL)
         return 0;
     return arrive(walk, path_follow_mounts(lookup_location(lookup)), lookup);

@@ -95,6 +95,7 @@ struct search {
     uint32_t resolve_flags; /* openat2's RESOLVE_...; with BENEATH or IN_ROOT `root` is `from` */
     /* If set, the search changes nothing, and fails at what is generated or not resident. */
     struct probe *probe;
+    uint64_t view; /* for the hook of that name (entry/hooks.h); 0: it is not called */
 };
 
 /* -- tree.c: paths -- */

@@ -53,7 +53,7 @@ static int64_t find_program(const struct process *process, const char *path, boo
                             struct loading *loading)
 {
     struct path_lookup lookup;
-    int64_t error = path_find_own(process, path, &lookup);
+    int64_t error = path_find_own(process, path, is_loader ? loading->inode->ino : 0, &lookup);
     if (error == 0)
         error = may_run(&lookup);
     if (error == 0 && is_loader)
@@ -320,7 +320,7 @@ static int64_t find_file(int from, uint64_t user_at, int flags, struct loading *
     int64_t bytes = program_take_text(path, user_at, sizeof path);
     if (bytes < 0)
         return bytes;
-    int64_t error = path_find_copied(from, path, flags, &lookup);
+    int64_t error = path_find_copied(from, path, flags | PATH_WITHOUT_VIEW, &lookup);
     if (error == 0)
         error = may_run(&lookup);
     if (error != 0)

@@ -76,7 +76,7 @@ static int64_t find_source(const struct mounting *mounting, struct path *source)
     struct path_lookup lookup;
     if (*mounting->source == 0)
         return -EINVAL;
-    int64_t error = path_find_own(process_current(), mounting->source, &lookup);
+    int64_t error = path_find_own(process_current(), mounting->source, 0, &lookup);
     *source = error == 0 ? lookup_location(&lookup) : (struct path){0};
     return error;
 }

@@ -119,6 +119,12 @@ struct path *process_cwd(struct process *process)
     return has_own ? task->seat.cwd : &process->cwd;
 }
 
+uint64_t process_view(const struct process *process)
+{
+    const struct inode *exe = process->exe.inode;
+    return exe == NULL ? 0 : process->view != 0 ? process->view : exe->ino;
+}
+
 void process_set_cwd(struct process *process, struct inode *dir)
 {
     path_set(&process->cwd, (struct path){mount_of(dir), dir});
@@ -139,6 +145,7 @@ void process_set_exe(struct process *process, struct path image)
 {
     const struct credentials *cred = &process->cred;
     set_image(process, image);
+    process->view = 0;
     cpus_note_exec(process);
     timers_end(process);
     if (cred->uids[EFFECTIVE] != cred->uids[REAL] || cred->gids[EFFECTIVE] != cred->gids[REAL] ||

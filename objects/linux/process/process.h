@@ -64,7 +64,8 @@ struct process {
     bool awaits_members;  /* a PID namespace's init: its exit is reported after all others */
     bool moves_by_copy;   /* rename(2) of a directory or an object has given this program EXDEV */
     uint8_t server_stage; /* of the layer above (entry/hooks.h); 0: it serves no objects */
-    uint64_t reserved[2];
+    uint64_t view;        /* see process_view; 0 again at each exec */
+    uint64_t reserved[1];
     uint32_t outage_limit_ms; /* outage.h; 0: none */
     uint32_t last_cpu;        /* the highest CPU number that it sees (cpus.h) */
     uint16_t coredump_filter; /* stored XOR CORE_FILTER_DEFAULT */
@@ -84,6 +85,9 @@ static inline bool process_holds_objects(const struct process *process)
 {
     return process->is_builtin || process->server_stage != 0;
 }
+
+/* What the hook `view` gets for its lookups (entry/hooks.h). 0: it has ended. */
+uint64_t process_view(const struct process *process);
 
 struct process *process_current(void);
 struct process *process_of(int id);

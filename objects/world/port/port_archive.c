@@ -11,6 +11,8 @@
  *   `z 1`, `z 0`   directly after `h`: whether the warning of files/random.h is due
  *   `o PORT...`    after `h 1`, if there were settings (../boot/arrival.h)
  *   memory usage (objects/linux/memory/budget.h), then the lines of boot_report
+ *   `Y MINOR DUE OUTDATED BYTES`  Python's version; 1 if its interpreters lack fixes; other
+ *                  processes that do; the room that its files would leave at `object upgrade`
  *   `y 0`, `y 1`   whether there is Python; `y 2`: yes, and the system has another version
  *   `a 1`          the prestarted interpreter is still initializing
  *   `R RELEASE`    the release of this code
@@ -39,6 +41,7 @@
 #include "objects/world/port/answer.h"
 #include "objects/world/port/limits.h"
 #include "objects/world/python/desktop.h"
+#include "objects/world/python/installation.h"
 #include "objects/world/python/python.h"
 #include "objects/world/screen/installation.h"
 #include "objects/world/services/own_text.h"
@@ -197,8 +200,10 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
 static void report_memory_and_boot(struct connection *connection)
 {
     struct text text = {0};
+    installation_sweep();
     budget_report(&text);
     boot_report(&text);
+    installation_report(&text);
     if (!text.failed)
         (void)connection_write_whole(connection, text.at, text.bytes);
     text_free(&text);
@@ -237,7 +242,7 @@ static void begin_system(struct connection *connection, struct words words)
             say_line(connection, "W %llu\n", 1);
         say_line(connection, "s 1\nV 1\nA 1\ng %llu\n", screen_starts_at_boot());
         (void)connection_write_whole(connection, RELEASE_LINE, sizeof RELEASE_LINE - 1);
-        say_line(connection, "y %llu\n", !python_is_there() ? 0 : python_has_rival() ? 2 : 1);
+        say_line(connection, "y %llu\n", !python_is_there() ? 0 : installation_has_rival() ? 2 : 1);
         if (arrival_cold_point() != 0)
             say_line(connection, "k %llu\n", arrival_cold_point());
         if (python_starts_ahead())

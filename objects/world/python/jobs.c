@@ -19,6 +19,7 @@
 #include "objects/session/input.h"
 #include "objects/session/places.h"
 #include "objects/session/session.h"
+#include "objects/world/python/installation.h"
 #include "objects/world/python/limits.h"
 #include "objects/world/python/loss.h"
 #include "objects/world/python/plants.h"
@@ -101,15 +102,17 @@ static void fail(struct job *job, const char *sentence)
 /* Only from a thread. */
 struct process *jobs_start_interpreter(char *reason)
 {
-    static const char launch_request[] = "a" PYTHON_PROGRAM "\0a" PYTHON_SERVES "\0eHOME=/\0d/";
+    char program[INSTALLATION_PATH_BYTES], request[2 * INSTALLATION_PATH_BYTES];
+    const int bytes = snprintf(request, sizeof request, "a%s%ca" PYTHON_SERVES "%ceHOME=/%cd/",
+                               installation_program(program), 0, 0, 0);
     int status;
     struct file *const files[3] = {streams_file(STREAM_OUTPUT), NULL, streams_file(STREAM_ERRORS)};
     struct process *process = NULL;
     (void)snprintf(reason, PYTHON_SENTENCE_BYTES,
                    "Python cannot start: the world's memory is full\n");
     if (files[0] != NULL && files[2] != NULL)
-        process = run_start(launch_request, sizeof launch_request, files, reason,
-                            PYTHON_SENTENCE_BYTES, &status);
+        process =
+            run_start(request, (size_t)bytes + 1, files, reason, PYTHON_SENTENCE_BYTES, &status);
     else if (files[0] != NULL || files[2] != NULL)
         file_release(files[0] != NULL ? files[0] : files[2]);
     if (process != NULL)
@@ -211,6 +214,7 @@ static void bury(struct process *process)
     jobs_lose_interpreter(process);
     python->process = 0;
     process_reap(process, false);
+    installation_sweep();
     memset(python->forgotten, 0, sizeof python->forgotten);
     if (was_used && loss_bars_root())
         ahead_restart(); /* so that callers of the objects learn what has happened */
@@ -576,6 +580,7 @@ void python_look_for_interpreter(void)
     if (python == NULL)
         return;
     sessions_init(&language_python);
+    installation_note_arrival();
     loss_note_arrival();
 }
 
@@ -605,13 +610,4 @@ void python_begin_history(void)
 bool python_is_there(void)
 {
     return python != NULL;
-}
-
-bool python_has_rival(void)
-{
-    const struct inode *first = own_inode("/usr/local/bin/python3", true);
-    const struct inode *found = first != NULL ? first : own_inode("/usr/bin/python3", true);
-    return found != NULL && found != own_inode(PYTHON_PROGRAM, true) &&
-           found != own_inode("/usr/local/bin/python" PYTHON_VERSION, true) &&
-           found != own_inode("/usr/bin/python" PYTHON_VERSION, true);
 }

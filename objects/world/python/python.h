@@ -8,6 +8,7 @@
  *   desktop.c  the web server and the desktop's requests; page.c: its files
  *   ahead.c    prestart, before the world has its own cluster
  *   loss.c     a restore point before the interpreter exits; revival.c resumes from it
+ *   installation.c  its files, which change while it runs
  *   servers.c  the same for a process that serves objects by libeidolon
  *   answers.c  the interpreter's other requests (requests.h)
  *
@@ -29,8 +30,6 @@ struct task;
 /* Call after an upload: enables Python sessions if the interpreter is now installed. */
 void python_look_for_interpreter(void);
 bool python_is_there(void);
-/* Has the system a `python3` of another version, whose packages ours does not see? */
-bool python_has_rival(void);
 
 /* Prestart the interpreter; it waits before taking a job (objects/python/ahead.h). */
 void python_start_ahead(void);

@@ -13,7 +13,6 @@
 #include <stdint.h>
 
 #define PYTHON_CONTROL 0x4549444f /* "EIDO" */
-#define PYTHON_VERSION "3.11"
 #define PYTHON_PLACE "/usr/lib/eidolon/python"
 #define PYTHON_PROGRAM PYTHON_PLACE "/bin/python3"
 #define PYTHON_SERVES "--serve-sessions" /* its only argument when the world starts it */

@@ -178,8 +178,14 @@ static bool is_admin_port(unsigned port)
     return port == WORLD_PORT;
 }
 
+static struct inode *plain_view(const struct path_lookup *lookup, uint64_t view)
+{
+    (void)view;
+    return lookup->inode;
+}
+
 const struct syscall_hooks syscall_hooks = {
-    .clone = note_clone, .prctl = answer_prctl, .is_admin_port = is_admin_port};
+    .clone = note_clone, .prctl = answer_prctl, .is_admin_port = is_admin_port, .view = plain_view};
 
 void screens_init(void *memory, size_t bytes)
 {

@@ -44,6 +44,9 @@ def eidolon(*arguments, stdin=None, timeout_s=180, environment=None, folder=None
     full.update(environment or {})
     if creates_small_system(arguments) and full.get("EIDOLON_QEMU") == native.NODE:
         del full["EIDOLON_QEMU"]  # as for users, the small system comes booted from the cache
+    is_ours = program == EIDOLON and arguments[:1] == ("create",)
+    if is_ours and full.get("EIDOLON_TEST_PYTHON") and "--python" not in arguments:
+        arguments += "--python", full["EIDOLON_TEST_PYTHON"]
     return subprocess.run([program, *map(str, arguments)], input=stdin if stdin is not None else "", capture_output=True, text=True,
                           errors="replace", timeout=timeout_s, env=full, cwd=folder)
 

@@ -49,8 +49,8 @@ class Keywords(lab.TestCase):
             Path(top, name).chmod(0o755)
         environment = {"PATH": f"{top}:{os.environ['PATH']}", "EIDOLON_DEBIAN_MIRROR": "file:/a",
                        "EIDOLON_DEBIAN_SECURITY_MIRROR": "file:/b"}
-        for system, suite in (("debian", "bookworm"), ("debian12", "bookworm"),
-                              ("desktop", "bookworm"), ("debian13", "trixie")):
+        for system, suite in (("debian", "trixie"), ("debian12", "bookworm"),
+                              ("desktop", "trixie"), ("debian13", "trixie")):
             result = lab.eidolon("create", f"{top}/c", "--system", system, "--package", "less",
                                  environment=environment)
             self.assertExit(result, FAILED, f"file:/a {suite} main", f"file:/b {suite}-security")

@@ -10,10 +10,13 @@
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
+#include "cluster-sim/command/rootfs/python.h"
 #include "include/check.h"
 
 #define OWN_DIRECTORY "usr/lib/eidolon/"
 #define MANIFEST OWN_DIRECTORY "python/manifest"
+#define PROGRAM OWN_DIRECTORY "python/bin/python3"
+#define WANTED OWN_DIRECTORY "python-wanted"
 
 enum { MEMBER_BYTES_MAX = 32 << 20, MANIFEST_BYTES_MAX = 1 << 20, BLOCK_BYTES = 4096 };
 enum { DIGITS = 2 * crypto_hash_sha256_BYTES };
@@ -29,7 +32,6 @@ static struct remote remote;
 static struct remote_item item;
 static struct content ours, theirs;
 static char their_manifest[MANIFEST_BYTES_MAX];
-static const char *their_listing;
 
 static enum outcome read_theirs(const char *path)
 {
@@ -67,36 +69,23 @@ static enum outcome find_name(const char *path, bool *exists)
     return OUTCOME_OK;
 }
 
-/* Valid until the next call. */
-static const char *digest_of(const struct content *content)
+static bool is_in_manifest(const struct content *content, const char *path)
 {
-    static char digits[DIGITS + 1];
+    char digits[DIGITS + 1], line[DIGITS + PATH_MAX + 8];
     uint8_t digest[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(digest, (const uint8_t *)content->data, content->bytes);
     format_hex(digest, sizeof digest, digits);
-    return digits;
-}
-
-/* Also sets `theirs.bytes`. */
-static bool differs_from_listing(const char *path)
-{
-    char start[PATH_MAX + 8], digits[DIGITS + 1] = "";
-    unsigned bytes = 0;
-    (void)snprintf(start, sizeof start, "\n/%s ", path);
-    const char *line = strstr(their_listing, start);
-    const bool is_listed =
-        line != NULL && sscanf(line + strlen(start), "%64s %9u", digits, &bytes) == 2;
-    theirs.bytes = bytes;
-    return !is_listed || strcmp(digits, digest_of(&ours)) != 0;
+    (void)snprintf(line, sizeof line, "%s  /%s\n", digits, path);
+    return strstr(their_manifest, line) != NULL;
 }
 
 /* Directories and symbolic links are only ever added. */
-static enum outcome decide(const char *path, bool is_file, bool *installs)
+static enum outcome decide(const char *path, bool is_file, bool wants_all, bool *installs)
 {
-    char line[DIGITS + PATH_MAX + 8];
     bool exists;
     if (is_file && strncmp(path, OWN_DIRECTORY, strlen(OWN_DIRECTORY)) == 0) {
-        *installs = differs_from_listing(path);
+        /* A new executable is what gives a process the new files. */
+        *installs = wants_all || strcmp(path, PROGRAM) == 0 || !is_in_manifest(&ours, path);
         return OUTCOME_OK;
     }
     TRY(find_name(path, &exists));
@@ -106,8 +95,7 @@ static enum outcome decide(const char *path, bool is_file, bool *installs)
         (theirs.bytes == ours.bytes && memcmp(theirs.data, ours.data, ours.bytes) == 0)) {
         return OUTCOME_OK;
     }
-    (void)snprintf(line, sizeof line, "%s  /%s\n", digest_of(&theirs), path);
-    *installs = strstr(their_manifest, line) != NULL;
+    *installs = is_in_manifest(&theirs, path);
     if (!*installs) {
         printf("/%s is your own file, and stays\n", path);
     }
@@ -118,14 +106,11 @@ static enum outcome compare_member(struct archive_entry *entry, const char *path
                                    struct python_files *files)
 {
     bool installs = false;
-    TRY(decide(path, archive_entry_filetype(entry) == AE_IFREG, &installs));
+    TRY(decide(path, archive_entry_filetype(entry) == AE_IFREG, files->wants_all, &installs));
     if (installs) {
         tar_add_entry(&files->tar, entry, ours.data);
         files->count++;
         files->new_bytes += ours.bytes + BLOCK_BYTES;
-        files->old_bytes += theirs.bytes;
-        files->largest_bytes =
-            ours.bytes > files->largest_bytes ? ours.bytes : files->largest_bytes;
     }
     return OUTCOME_OK;
 }
@@ -137,6 +122,7 @@ static enum outcome compare_manifest(struct archive_entry *entry, const char *pa
     if (strstr(path, "/__pycache__/") != NULL) {
         memcpy(&files->magic, ours.data, sizeof files->magic);
     }
+    files->has_manifest = their_manifest[0] != 0;
     files->is_current = strcmp(path, MANIFEST) == 0 && strcmp(ours.data, their_manifest) == 0;
     return OUTCOME_OK;
 }
@@ -150,7 +136,7 @@ static enum outcome read_members(struct archive *archive, visitor *visit,
 {
     char file[PATH_MAX], path[PATH_MAX] = "";
     struct archive_entry *entry;
-    TRY(own_file_find(OWN_FILE_PYTHON, file));
+    TRY(own_file_find(python_archive(files->minor), file));
     TRY(read_theirs(MANIFEST));
     text_copy(their_manifest, sizeof their_manifest, theirs.data);
     archive_read_support_format_tar(archive);
@@ -185,18 +171,59 @@ static enum outcome visit_members(const struct cluster *cluster, const char *wha
     return outcome;
 }
 
+/* Into `theirs`. */
+static enum outcome fetch(const struct cluster *cluster, const char *what, const char *path)
+{
+    TRY(remote_open(&remote, cluster, what));
+    const enum outcome outcome = read_theirs(path);
+    remote_close(&remote);
+    return outcome;
+}
+
+enum outcome python_files_choose(const struct cluster *cluster, const char *what, unsigned *minor)
+{
+    TRY(fetch(cluster, what, PYTHON_OF_IMAGE));
+    const bool has_own = theirs.bytes > 0;
+    TRY(fetch(cluster, what, PYTHON_DEBIAN_VERSION));
+    *minor = python_for_system(theirs.data, has_own);
+    return OUTCOME_OK;
+}
+
+enum outcome python_files_note(const struct cluster *cluster, const char *what, unsigned minor)
+{
+    char text[16];
+    enum status status = STATUS_OK;
+    const size_t bytes = (size_t)snprintf(text, sizeof text, "3.%u\n", minor);
+    TRY(remote_open(&remote, cluster, what));
+    enum outcome outcome = remote_put(&remote, WANTED, bytes, 0644);
+    outcome = outcome == OUTCOME_OK ? remote_send(&remote, text, bytes) : outcome;
+    outcome = outcome == OUTCOME_OK ? remote_finish(&remote, &status) : outcome;
+    remote_close(&remote);
+    return outcome != OUTCOME_OK || status == STATUS_OK
+               ? outcome
+               : outcome_fail(OUTCOME_FAILED, "%s failed: cannot write /" WANTED ": %s", what,
+                              status_sentence(status));
+}
+
+enum outcome python_files_recall(const struct cluster *cluster, const char *what, unsigned *minor)
+{
+    TRY(fetch(cluster, what, WANTED));
+    if (sscanf(theirs.data, "3.%3u", minor) != 1) {
+        *minor = PYTHON_MINOR_OLD;
+    }
+    return OUTCOME_OK;
+}
+
 enum outcome python_files_look(const struct cluster *cluster, const char *what,
                                struct python_files *files)
 {
-    *files = (struct python_files){.count = 0};
     return visit_members(cluster, what, compare_manifest, files);
 }
 
 enum outcome python_files_compare(const struct cluster *cluster, const char *what,
-                                  const char *listing, struct python_files *files)
+                                  struct python_files *files)
 {
     const int file = memfd_create("python", MFD_CLOEXEC);
     files->tar = tar_begin(file < 0 ? NULL : fdopen(file, "w+"));
-    their_listing = listing;
     return visit_members(cluster, what, compare_member, files);
 }

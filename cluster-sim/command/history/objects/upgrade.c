@@ -5,7 +5,7 @@
  * | 1. try the move in a copy; compare the files  | starts over                            |
  * | 2. ask; keep an undo point; end control loops | starts over                            |
  * | 3. the interpreter ends with a crash point    | learns that from the world: from 4     |
- * | 4. install the files that differ              | installs all files                     |
+ * | 4. remove the old files; install the new ones | repeats that, with the same version    |
  * | 5. restore the crash point's objects          | restores the rest                      |
  * | 6. sessions may run again                     | finds the world current                |
  *
@@ -17,6 +17,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/confirm.h"
 #include "cluster-sim/command/base/file.h"
+#include "cluster-sim/command/base/plain.h"
 #include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/sessions.h"
 #include "cluster-sim/command/client/system.h"
@@ -29,6 +30,7 @@
 #include "cluster-sim/command/history/objects/script.h"
 #include "cluster-sim/command/nodes/operation.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
+#include "cluster-sim/command/rootfs/python.h"
 #include "cluster-sim/command/state/sizes.h"
 #include "include/release.h"
 #include "include/world/object_upgrade.h"
@@ -37,12 +39,9 @@
 
 enum {
     ASK_MS = 50,
-    BEGIN_MS = 20000,     /* for control processes to exit: more than PYTHON_PLANT_END_MS */
-    STOP_MS = 300000,     /* more than PYTHON_CRASH_POINT_WAIT_MS */
-    RESERVE_SHARE = 8,    /* of the memory is not for large objects: PYTHON_RESERVE_SHARE, */
-    RESERVE_MIB_MAX = 32, /* ... up to PYTHON_RESERVE_BYTES_MAX */
+    BEGIN_MS = 20000, /* for control processes to exit: more than PYTHON_PLANT_END_MS */
+    STOP_MS = 300000, /* more than PYTHON_CRASH_POINT_WAIT_MS */
     RESIZE_STEP_MIB = 16,
-    LISTING_BYTES_MAX = 1 << 20,
 };
 
 static const struct command_option dry_run_option = {
@@ -52,12 +51,12 @@ static const struct command_option force_option = {
 
 struct upgrade {
     struct cluster *cluster;
+    struct system_look before;
     struct python_files files;
     struct script trial;
     struct pause pause;
     /* What the trial has found. */
     unsigned old_mib, new_mib; /* memory of the interpreter, and of the next one at its peak */
-    unsigned other_processes;  /* that keep the old files mapped */
     unsigned undo;             /* the restore point of step 2, if loops have ended since */
 };
 
@@ -115,10 +114,9 @@ static enum outcome try_in_copy(void *context)
     int count = 0;
     TRY(script_collect(trial, "%s\ntry_upgrade(%" PRIu32 ")", script_trial, upgrade->files.magic));
     for (const char *line; (line = script_next_line(trial, 'm')) != NULL;) {
-        count = sscanf(line, "%7u %7u %7u", &upgrade->old_mib, &upgrade->new_mib,
-                       &upgrade->other_processes);
+        count = sscanf(line, "%7u %7u", &upgrade->old_mib, &upgrade->new_mib);
     }
-    return count == 3 ? OUTCOME_OK : script_fail(trial, "the world sent an invalid answer");
+    return count == 2 ? OUTCOME_OK : script_fail(trial, "the world sent an invalid answer");
 }
 
 static int64_t mib_of(uint64_t bytes)
@@ -140,19 +138,16 @@ static enum outcome require_room(const struct cluster *cluster, int64_t lacking_
                               steps * RESIZE_STEP_MIB, unit);
 }
 
-/* Files are replaced one by one, while no interpreter runs. A full disk drops the crash point. */
+/* The old files go first, unless a process still sees them. A full disk drops the crash point. */
 static enum outcome check_room(const struct upgrade *upgrade)
 {
     const struct cluster *cluster = upgrade->cluster;
     const struct python_files *files = &upgrade->files;
     struct system_look look;
     TRY(system_ask(cluster, WHAT, &look));
-    const int64_t share = cluster->world_memory_mib / RESERVE_SHARE;
-    const int64_t reserve = share < RESERVE_MIB_MAX ? share : RESERVE_MIB_MAX;
-    const int64_t largest = mib_of(files->largest_bytes);
-    const int64_t programs =
-        (upgrade->new_mib > largest ? upgrade->new_mib : largest) - upgrade->old_mib + reserve;
-    const int64_t freed = upgrade->other_processes == 0 ? mib_of(files->old_bytes) : 0;
+    const int64_t reserve = sizes_python_reserve_mib(cluster);
+    const int64_t programs = (int64_t)upgrade->new_mib - upgrade->old_mib + reserve;
+    const int64_t freed = files->is_current ? 0 : mib_of(look.python_bytes);
     const int64_t promised = mib_of(sizes_promised_bytes(cluster, look.programs_bytes));
     const int64_t kept = promised > 0 ? promised + reserve : programs;
     const int64_t lacking = kept + mib_of(files->new_bytes) - freed - mib_of(look.free_bytes);
@@ -168,22 +163,33 @@ static enum outcome check_room(const struct upgrade *upgrade)
                         "--disk", cluster->disk_mib, "");
 }
 
+static enum outcome check_losses(struct upgrade *upgrade)
+{
+    bool has_losses = false;
+    for (const char *line; (line = script_next_line(&upgrade->trial, 'r')) != NULL;) {
+        plain_print(stdout, "", line, strlen(line));
+        has_losses = true;
+    }
+    return !has_losses
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED,
+                              WHAT " refused: Python 3.%u would lose what is listed above; nothing "
+                                   "was changed; resolve that, or keep the version: %s " WHAT
+                                   " %s --python 3.%u",
+                              upgrade->files.minor, command_name(), upgrade->cluster->shown,
+                              upgrade->before.python_minor);
+}
+
 static enum outcome survey(struct upgrade *upgrade)
 {
-    struct cluster *cluster = upgrade->cluster;
-    static char listing[LISTING_BYTES_MAX];
-    size_t used = 0;
+    struct python_files *files = &upgrade->files;
     progress("trying the move in a temporary copy of the world");
     TRY(script_with_copy(&upgrade->trial, try_in_copy, upgrade));
-    for (const char *line; (line = script_next_line(&upgrade->trial, 'f')) != NULL;) {
-        if (used < sizeof listing) {
-            used += (size_t)snprintf(listing + used, sizeof listing - used, "\n%s", line);
-        }
-    }
-    TRY(python_files_compare(cluster, WHAT, listing, &upgrade->files));
-    printf("%u files will be installed (%" PRId64 " MiB)\n", upgrade->files.count,
-           mib_of(upgrade->files.new_bytes));
+    TRY(files->is_current ? OUTCOME_OK : python_files_compare(upgrade->cluster, WHAT, files));
+    printf("from Python 3.%u to 3.%u: %u files will be installed (%" PRId64 " MiB)\n",
+           upgrade->before.python_minor, files->minor, files->count, mib_of(files->new_bytes));
     script_print_notes(&upgrade->trial, stdout);
+    TRY(check_losses(upgrade));
     return check_room(upgrade);
 }
 
@@ -200,6 +206,7 @@ static enum outcome stop_python(struct upgrade *upgrade)
     const struct cluster *cluster = upgrade->cluster;
     bool has_stopped;
     TRY(pause_try(&upgrade->pause));
+    TRY(python_files_note(cluster, WHAT, upgrade->files.minor));
     const unsigned undo = history_keep_undo(cluster, WHAT);
     if (undo == 0) {
         return outcome_fail(OUTCOME_FAILED, "not upgraded: the world is unchanged");
@@ -230,9 +237,13 @@ static enum outcome install_and_restore(struct upgrade *upgrade, uint64_t point)
 {
     struct cluster *cluster = upgrade->cluster;
     TRY(sessions_end_if_there(cluster, OBJECT_RESTORE_SESSION)); /* of an interrupted command */
-    if (upgrade->files.count > 0) {
+    if (!upgrade->files.is_current) {
         progress("installing the new Python");
-        TRY(tar_send(&upgrade->files.tar, cluster, WHAT, "python.tar"));
+        TRY(request(cluster, "set " OBJECT_UPGRADE_CLEAR "\n", STOP_MS));
+        if (refusal[0] != 0) {
+            return script_fail(&upgrade->trial, refusal);
+        }
+        TRY(tar_send(&upgrade->files.tar, cluster, WHAT, "Python"));
     }
     return objects_finish_upgrade(cluster, point);
 }
@@ -257,19 +268,45 @@ static enum outcome finish(struct upgrade *upgrade)
     if (has_stopped) {
         return script_fail(&upgrade->trial, "the new Python has ended; run the command again");
     }
-    printf("the world has the Python of release " RELEASE_TEXT
+    printf("the world has Python 3.%u of release " RELEASE_TEXT
            "; to take that back: %s rewind %s %u\n",
-           command_name(), cluster->shown, undo);
+           upgrade->files.minor, command_name(), cluster->shown, undo);
     return OUTCOME_OK;
 }
 
-static enum outcome run_steps(struct upgrade *upgrade, const struct arguments *arguments)
+/* Objects move only forward: an older Python may lack what their pickles name. */
+static enum outcome choose_version(struct upgrade *upgrade, bool has_stopped, unsigned named)
+{
+    const struct cluster *cluster = upgrade->cluster;
+    unsigned *minor = &upgrade->files.minor;
+    TRY(system_ask(cluster, WHAT, &upgrade->before));
+    const unsigned present = upgrade->before.python_minor;
+    TRY(has_stopped ? python_files_recall(cluster, WHAT, minor)
+                    : python_files_choose(cluster, WHAT, minor));
+    if (has_stopped && named != 0 && named != *minor) {
+        return outcome_fail(OUTCOME_FAILED,
+                            WHAT " refused: an upgrade to Python 3.%u is unfinished; run it "
+                                 "without --python",
+                            *minor);
+    }
+    if (named != 0 && named < present) {
+        return outcome_fail(OUTCOME_FAILED,
+                            WHAT " refused: the world has Python 3.%u, and objects cannot move to "
+                                 "an older one; only `rewind` takes an upgrade back",
+                            present);
+    }
+    *minor = named != 0 ? named : *minor > present ? *minor : present;
+    return python_files_look(cluster, WHAT, &upgrade->files);
+}
+
+static enum outcome run_steps(struct upgrade *upgrade, const struct arguments *arguments,
+                              unsigned named)
 {
     const struct cluster *cluster = upgrade->cluster;
     const bool is_dry = arguments_has(arguments, &dry_run_option);
     bool has_stopped;
     TRY(query(cluster, &has_stopped));
-    TRY(python_files_look(cluster, WHAT, &upgrade->files));
+    TRY(choose_version(upgrade, has_stopped, named));
     if (has_stopped && is_dry) {
         return outcome_fail(OUTCOME_DEGRADED,
                             "an upgrade is unfinished; to finish it: %s " WHAT " %s",
@@ -278,7 +315,7 @@ static enum outcome run_steps(struct upgrade *upgrade, const struct arguments *a
     if (has_stopped) {
         progress("finishing an interrupted upgrade");
         if (!upgrade->files.is_current) {
-            TRY(python_files_compare(cluster, WHAT, "", &upgrade->files));
+            TRY(python_files_compare(cluster, WHAT, &upgrade->files));
         }
         return finish(upgrade);
     }
@@ -288,9 +325,10 @@ static enum outcome run_steps(struct upgrade *upgrade, const struct arguments *a
                                  "restored; what to do: %s status %s",
                             command_name(), cluster->shown);
     }
-    if (upgrade->files.is_current) {
-        printf("the world already has the Python of release " RELEASE_TEXT
-               "; nothing was changed\n");
+    if (upgrade->files.is_current && !upgrade->before.python_is_due) {
+        printf("the world already has Python 3.%u of release " RELEASE_TEXT
+               "; nothing was changed\n",
+               upgrade->files.minor);
         return OUTCOME_OK;
     }
     TRY(survey(upgrade));
@@ -308,11 +346,14 @@ static enum outcome upgrade_objects(struct cluster *cluster, const struct argume
 {
     struct upgrade upgrade = {
         .cluster = cluster,
+        .files.wants_all = true,
         .trial = {.cluster = cluster, .what = WHAT, .session = OBJECT_RESTORE_SESSION},
         .pause = {cluster, WHAT, arguments_has(arguments, &force_option), 0}};
+    unsigned named;
+    TRY(python_parse(arguments, &named));
     TRY(check_release(cluster));
     TRY(operation_claim(cluster, WHAT));
-    const enum outcome outcome = run_steps(&upgrade, arguments);
+    const enum outcome outcome = run_steps(&upgrade, arguments, named);
     pause_end(&upgrade.pause);
     tar_discard(&upgrade.files.tar);
     script_end(&upgrade.trial);
@@ -323,12 +364,13 @@ const struct command cmd_object_upgrade = {
     .name = WHAT,
     .form = "DIR [OPTIONS]",
     .summary = "move all Python objects into this release's Python",
-    .details = "Updates the world's Python and its OpenSSL; run `upgrade` first. Objects and the "
-               "variables of sessions move. Python's programs, threads and connections end, and "
-               "other programs continue. It lists what cannot move, asks, and takes a restore "
-               "point. It waits until running calls and alarms have returned, and fails if one "
+    .details = "Replaces the running interpreter, and Python 3.11 by 3.13; run `upgrade` first. "
+               "Objects and the variables of sessions move. Python's programs, threads and "
+               "connections end, and other programs continue. It lists what cannot move, asks, and "
+               "takes a restore point. It refuses a new version that would lose objects or "
+               "packages. It waits until running calls and alarms have returned, and fails if one "
                "takes over 10 s. If it is interrupted, run it again.",
-    .options = {&dry_run_option, &force_option, &yes_option},
+    .options = {&python_option, &dry_run_option, &force_option, &yes_option},
     .example = WHAT " demo --dry-run",
     .needs = NEEDS_LINUX | NEEDS_PYTHON,
     .with = upgrade_objects,

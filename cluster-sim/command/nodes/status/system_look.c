@@ -34,12 +34,16 @@ static void take_services_line(struct system_look *look, const char *line)
 void system_look_take_line(struct system_look *look, const char *line)
 {
     struct system_program program;
+    unsigned is_due;
     if (strncmp(line, "h ", 2) == 0) {
         look->state = line[2] == '1' ? SYSTEM_THERE : SYSTEM_MISSING;
     } else if (strncmp(line, "y ", 2) == 0) {
         look->python = line[2] == '0'   ? PYTHON_MISSING
                        : line[2] == '1' ? PYTHON_THERE
                                         : PYTHON_RIVALLED;
+    } else if (sscanf(line, "Y %3u %1u %9u %" SCNu64, &look->python_minor, &is_due,
+                      &look->python_outdated, &look->python_bytes) == 4) {
+        look->python_is_due = is_due != 0;
     } else if (strncmp(line, "z ", 2) == 0) {
         look->random = line[2] == '0' ? RANDOM_GOOD : RANDOM_WAS_BROKEN;
     } else if (strncmp(line, "R ", 2) == 0) {
@@ -157,6 +161,20 @@ void system_look_warn(const struct cluster *cluster, const struct system_look *l
     }
 }
 
+void system_look_print_python_fixes(const struct cluster *cluster, const struct system_look *look)
+{
+    if (look->python_is_due) {
+        printf("python: sessions and objects lack this release's fixes; to move them into its "
+               "Python: %s object upgrade %s\n",
+               command_name(), cluster->shown);
+    }
+    if (look->python_outdated > 0) {
+        printf("python: processes that lack this release's fixes until you restart them: %u; to "
+               "find them: %s shell %s -- sh -c 'ls -l /proc/*/exe | grep retired'\n",
+               look->python_outdated, command_name(), cluster->shown);
+    }
+}
+
 static double mib(uint64_t bytes)
 {
     return (double)bytes / (1 << 20);
@@ -167,6 +185,10 @@ void system_look_print(const struct cluster *cluster, const struct system_look *
     if (system_look_has_earlier_code(look)) {
         printf("code: " EARLIER_CODE "\n", defect_of(look), command_name(), cluster->shown);
     }
+    if (look->python_minor != 0) {
+        printf("python: 3.%u\n", look->python_minor);
+    }
+    system_look_print_python_fixes(cluster, look);
     if (!look->memory_reported) {
         return;
     }

@@ -22,6 +22,10 @@ struct system_look {
     enum system_state state;         /* UNKNOWN: the world did not answer in time */
     char release[SYSTEM_WORD_BYTES]; /* of its Linux layer; empty: it does not say */
     enum system_python python;
+    unsigned python_minor;    /* 0: unknown */
+    bool python_is_due;       /* its interpreters lack the fixes of this release, */
+    unsigned python_outdated; /* ... and so many other processes */
+    uint64_t python_bytes;    /* that `object upgrade` would free */
     enum system_random random;
     enum { SCREEN_UNTOLD, SCREEN_ON_REQUEST, SCREEN_AT_BOOT } screen; /* UNTOLD: older code */
     bool python_starts; /* Python is being prestarted, and is not ready yet */
@@ -71,7 +75,10 @@ bool system_look_has_earlier_code(const struct system_look *look);
 /* If so, warn on standard error. */
 void system_look_warn(const struct cluster *cluster, const struct system_look *look);
 
-/* For `status`: print that, and the use of memory. */
+/* Say what lacks the fixes of this release's Python, if anything does. */
+void system_look_print_python_fixes(const struct cluster *cluster, const struct system_look *look);
+
+/* For `status`: print both, Python's version, and the use of memory. */
 void system_look_print(const struct cluster *cluster, const struct system_look *look);
 
 #endif

@@ -7,9 +7,12 @@
 #include <unistd.h>
 
 #include "cluster-sim/command/base/own_files.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/client/remote.h"
 #include "cluster-sim/command/client/system.h"
+#include "cluster-sim/command/history/objects/python_files.h"
 #include "cluster-sim/command/rootfs/limits.h"
+#include "cluster-sim/command/rootfs/python.h"
 #include "cluster-sim/command/state/sizes.h"
 
 enum outcome old_worlds_add_python(const struct cluster *cluster, const struct system_look *look)
@@ -28,7 +31,9 @@ enum outcome old_worlds_add_python(const struct cluster *cluster, const struct s
             cluster->world_memory_mib + ROOTFS_PYTHON_WORLD_MIB);
         return OUTCOME_OK;
     }
-    enum outcome outcome = own_file_find(OWN_FILE_PYTHON, path);
+    unsigned minor;
+    TRY(python_files_choose(cluster, "upgrade", &minor));
+    enum outcome outcome = own_file_find(python_archive(minor), path);
     int tar = outcome == OUTCOME_OK ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (tar < 0) {
         return outcome == OUTCOME_OK
