@@ -21,7 +21,7 @@ cpython_place := /usr/lib/eidolon/python
 cpython_sources := $(sort $(wildcard objects/python/*.c objects/python/entrance/*.c)) objects/web/http.c
 cpython_wraps = $(cpython_wraps_$(1)) PyEval_RestoreThread PyEval_AcquireThread PyErr_CheckSignals \
 	pthread_cond_timedwait pthread_cond_wait pthread_cond_signal _PyThread_cond_after pthread_create \
-	dlopen PyType_FromModuleAndSpec
+	dlopen PyType_FromModuleAndSpec Py_CompileStringObject PyRun_StringFlags
 cpython_wraps_3.11 := _PyThreadState_Swap
 cpython_wraps_3.13 := _PyEval_AcquireLock _PyEval_ReleaseLock
 cpython_modules := $(wildcard objects/python/*/*.py objects/python/rpc/*/*.py)

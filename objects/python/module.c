@@ -18,6 +18,7 @@
 #include "objects/python/garbage.h"
 #include "objects/python/interrupts.h"
 #include "objects/python/lock.h"
+#include "objects/python/sources.h"
 #include "objects/python/walks.h"
 
 #define GATHERED_BYTES_MAX 1024 /* of a line */
@@ -282,6 +283,8 @@ static PyMethodDef functions[] = {
     {"collect_from", garbage_collect_from, METH_O, NULL},
     {"tidy", garbage_tidy, METH_NOARGS, NULL},
     {"spare_callers", garbage_spare_callers, METH_NOARGS, NULL},
+    {"keep_source", sources_keep, METH_VARARGS, NULL},
+    {"source_of", sources_get, METH_O, NULL},
     {"sift", walks_sift, METH_VARARGS, NULL},
     {"list_types", walks_list_types, METH_VARARGS, NULL},
     {"reaches", walks_reaches, METH_VARARGS, NULL},

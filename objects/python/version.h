@@ -1,5 +1,5 @@
 /* All that differs between the insides of CPython 3.11 and 3.13. The other C files are the same for
- * both; sessions/version.py does this for the modules. Only the caller of a function that needs no
+ * both; root/version.py does this for the modules. Only the caller of a function that needs no
  * GIL, as stated, may lack it. */
 #ifndef OBJECTS_PYTHON_VERSION_H
 #define OBJECTS_PYTHON_VERSION_H

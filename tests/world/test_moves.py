@@ -11,13 +11,15 @@ import textwrap
 import earlier_releases
 from projects import ProjectTest, application
 from sets import slow
-from world import BUILD, TOP
+from world import BUILD, PYTHON, TOP
 
 with open(os.path.join(TOP, "cluster-sim/command/history/objects/restore.py")) as file:
     SCRIPT = file.read()
 with open(os.path.join(TOP, "cluster-sim/command/history/objects/trial.py")) as file:
     TRIAL = file.read()
 SESSION = "eidolon-restore"
+# The version that this machine's packages fit.
+DEBIAN_PYTHON = "3.11" if os.path.realpath("/usr/bin/python3").endswith("3.11") else PYTHON
 
 LAST_WITH_MICROPYTHON_NAMES = "8bf6391"
 METER = """
@@ -55,7 +57,7 @@ KINDS = {
     "generic": """
         import functools, typing
         T = typing.TypeVar("T")
-        Row = typing.TypedDict("Row", beds=int)
+        Row = typing.TypedDict("Row", {"beds": int})
         @functools.lru_cache
         def rate(beds): return 80 * beds
         class Box(typing.Generic[T]): pass
@@ -188,7 +190,7 @@ def debian_packages(*names):
     return content.getvalue()
 
 
-class MovesTest(ProjectTest):
+class MovingTest(ProjectTest):
     packages = None
 
     def new_world(self, **options):
@@ -196,18 +198,27 @@ class MovesTest(ProjectTest):
         if self.packages:
             self.world.bring(self.packages)
 
-    def move(self, target=None, other_byte_code=False):
+    def new_world_of(self, release):
+        """With the Python files of an earlier release."""
+        package = subprocess.check_output(
+            ["dpkg-deb", "--fsys-tarfile", earlier_releases.built(release)])
+        self.new_world(image="linux.elf")
+        with open(os.path.join(BUILD, "small.tar"), "rb") as file:
+            self.world.bring(file.read())
+        with tarfile.open(fileobj=io.BytesIO(package)) as files:
+            self.world.bring(files.extractfile("./usr/lib/eidolon/python.tar").read())
+
+    def move(self, target=None, **options):
         """As `object restore` does after a crash. Returns its notes and its last line."""
         source = self.source = self.world if target is None else self.source
         if target is None:
-            self.new_world()
+            self.new_world(**options)
         present = self.world
         lines = present.value(f"{SCRIPT}\ncoming = Import(1, 1, False, True)", SESSION)
         if not lines.startswith("sessions"):
             return lines
         only = present.value("print(coming.only)", SESSION)
-        change = "BYTE_CODE = 1, '3.99'" if other_byte_code else ""
-        source.value(f"{SCRIPT}\n{change}\nexport = export_all(['main'], True, {only})", SESSION)
+        source.value(f"{SCRIPT}\nexport = export_all(['main'], True, {only})", SESSION)
         plan, is_first = "[]", True
         while True:
             sent = source.value(f"export.send({plan})", SESSION)
@@ -222,6 +233,8 @@ class MovesTest(ProjectTest):
     def assert_complete(self, lines):
         self.assertEqual(lines.splitlines()[-1], "complete", lines)
 
+
+class MovesTest(MovingTest):
     def test_ordinary_classes_move_twice(self):
         self.deploy({"main.py": MAKE, "lazy.py": "X = 9",
                      **{f"{name}.py": text for name, text in KINDS.items()}})
@@ -261,7 +274,7 @@ class MovesTest(ProjectTest):
                 open("/ran", "w")
             if __name__ == "__main__":
                 main()""")})
-        self.assert_complete(self.move(other_byte_code=True))
+        self.assert_complete(self.move())
         self.check("root.things[0].works(), root.things[1].rate, 'ran' in root", (True, 2, False))
 
     def test_module_that_runs_again_empties_no_file(self):
@@ -276,13 +289,7 @@ class MovesTest(ProjectTest):
     @slow
     @earlier_releases.needs(LAST_WITH_MICROPYTHON_NAMES)
     def test_objects_whose_source_uses_micropython_names_arrive_whole(self):
-        package = subprocess.check_output(
-            ["dpkg-deb", "--fsys-tarfile", earlier_releases.built(LAST_WITH_MICROPYTHON_NAMES)])
-        self.new_world(image="linux.elf")
-        with open(os.path.join(BUILD, "small.tar"), "rb") as file:
-            self.world.bring(file.read())
-        with tarfile.open(fileobj=io.BytesIO(package)) as files:
-            self.world.bring(files.extractfile("./usr/lib/eidolon/python.tar").read())
+        self.new_world_of(LAST_WITH_MICROPYTHON_NAMES)
         self.deploy({"meter.py": METER, "main.py": """
             import meter
             root.meter = meter.Meter()
@@ -313,10 +320,6 @@ class MovesTest(ProjectTest):
             self.assertIn("MicroPython's names were removed", self.world.exec(source)[0])
         self.assertNotIn("MicroPython", self.world.exec("import umath")[0])
 
-    def test_byte_code_of_another_python_is_refused(self):
-        self.run_source("class Prompt:\n def f(self): pass\nroot.a = Prompt()")
-        self.assertIn("byte code of Python 3.99", self.move(other_byte_code=True))
-
     def test_application_moves_with_its_state_and_alarms_and_can_be_deployed(self):
         self.deploy({"shop.py": SHOP, "main.py": "import shop"})
         self.run_source("root.shop.order()")
@@ -342,7 +345,7 @@ class MovesTest(ProjectTest):
         self.assertTrue(self.move(self.world).endswith("nothing was changed\nincomplete"))
 
     def test_failed_restore_is_repeated_for_what_is_missing(self):
-        packages = "/usr/local/lib/python3.11/dist-packages"
+        packages = f"/usr/local/lib/python{PYTHON}/dist-packages"
         library = {"money.py": "def rate(): return 3"}
         self.write(library, packages)
         self.deploy({"shop.py": "from money import rate\nclass Shop:\n def f(self): return rate()",
@@ -391,7 +394,7 @@ class MovesTest(ProjectTest):
     @slow
     def test_pydantic_models_are_deployed_and_move(self):
         self.packages = debian_packages("pydantic/*.py", "typing_extensions.py")
-        self.world.bring(self.packages)
+        self.new_world(python=DEBIAN_PYTHON)
         self.deploy({"guests.py": GUESTS % ("title", ""), "main.py": textwrap.dedent("""
             from guests import Guest
             if "guests" not in root:
@@ -404,11 +407,12 @@ class MovesTest(ProjectTest):
                        "type(Guest(name='c', friend={'name': 'd'}).friend) is type(ann), "
                        "Guest(name='cy').name", ("Bob", [1], True, True, "CY"))
             self.run_source("del Guest, ann")
-            self.assert_complete(self.move())
+            self.assert_complete(self.move(python=DEBIAN_PYTHON))
 
     @slow
     def test_pydantic_models_go_by_value(self):
-        self.world.bring(debian_packages("pydantic/*.py", "typing_extensions.py"))
+        self.packages = debian_packages("pydantic/*.py", "typing_extensions.py")
+        self.new_world(python=DEBIAN_PYTHON)
         self.deploy({"guests.py": GUESTS % ("title", ""), "main.py": textwrap.dedent("""
             from guests import Guest
             class Desk:

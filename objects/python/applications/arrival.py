@@ -18,13 +18,13 @@ from types import ModuleType
 from typing import Any
 
 from _sessions import applications, compat, heap, imports, modules, redefinition, revision
-from _sessions import statements, tree, values
+from _sessions import statements, tree, values, version
 from _sessions.heap import MISSING, Private
 from _sessions.state import put_cell
 from _sessions.statements import File
 
 DECLARATIONS = (ast.Import, ast.ImportFrom, ast.Assign, ast.AnnAssign, ast.Pass, ast.ClassDef,
-                ast.If, ast.Try, ast.With, *statements.FUNCTIONS)
+                ast.If, ast.Try, ast.With, *statements.FUNCTIONS, getattr(ast, "TypeAlias", None))
 HOLDERS_OF_LOCAL = 2  # the variable, and sys.getrefcount
 HOLDERS_OF_STEP = 4  # of an argument: the step, its slice, the parameter, and sys.getrefcount
 
@@ -84,18 +84,28 @@ def assign(holder: Any, variables: dict[str, Any]) -> None:
 
 def assign_enclosed(holder: Any, name: str, state: dict[tuple[str, str], Any]) -> None:
     """Sets default arguments and the variables of closures, behind an attribute of `holder`."""
+    state = {version.common_name(*key): value for key, value in state.items()}
     for function in redefinition.functions_behind(vars(holder).get(name)):
         code = function.__code__
         for part in "__defaults__", "__kwdefaults__":
-            if (code.co_qualname, part) in state:
-                setattr(function, part, state[code.co_qualname, part])
+            if (key := version.common_name(code.co_qualname, part)) in state:
+                setattr(function, part, state[key])
         for variable, cell in zip(code.co_freevars, function.__closure__ or ()):
-            if (code.co_qualname, variable) in state:
-                put_cell(holder, variable, cell, state[code.co_qualname, variable])
+            if (key := version.common_name(code.co_qualname, variable)) in state:
+                put_cell(holder, variable, cell, state[key])
+
+
+def supply(function: Any, used: dict[str, str | None]) -> None:
+    """A library's closure needs these globals, which another version may lack: modules, or None."""
+    for name in used.keys() - function.__globals__.keys():
+        if (module := used[name]) is None:
+            raise ImportError(f"{function.__code__.co_qualname} needs {name}, which this version "
+                              f"of {function.__globals__['__name__']} lacks")
+        function.__globals__[name] = imports.own_module(module)
 
 
 def track(program: Any, function: Any) -> None:
-    """It has come as byte code, and deployments must give it new code, too."""
+    """It has not come by its name, and deployments must give it new code, too."""
     program.functions.add(function)
 
 
@@ -180,7 +190,8 @@ class Rebuild:
         vars(program).update(description["attributes"], sources=sources, errors=[])
         program.modules.update(description["borrowed"])
         program.turns = {package: modules.Turn(program) for package in description["turns"]}
-        program.use_path(description["path"])
+        path = *map(version.own_path, description["path"]), *imports.base_path()
+        program.use_path(list(dict.fromkeys(path)))
         if is_trial:  # the session's output carries the pickle
             program.call(setattr, sys, "stdout", io.StringIO())
         applications.lend(libraries, program.modules, applications.is_library)

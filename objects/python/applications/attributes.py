@@ -10,7 +10,7 @@ import re
 from types import CodeType
 from typing import Any
 
-from _sessions import classes, contents, heap, statements
+from _sessions import classes, contents, heap, statements, version
 from _sessions.heap import MISSING
 
 
@@ -48,7 +48,7 @@ class Shape:
         for code in self.codes:
             is_method = code.co_argcount and not code.co_qualname.endswith(
                 f"<locals>.{code.co_name}") or code.co_name == "__init__"
-            steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
+            steps = version.steps_of(code)
             found.update(second.argval for first, second in itertools.pairwise(steps)
                          if is_method and second.opname == "STORE_ATTR"
                          and first.opname in ("LOAD_FAST", "LOAD_DEREF")

@@ -14,10 +14,8 @@ from collections.abc import Iterable
 from types import CodeType, FunctionType
 from typing import Any
 
-from _sessions import contents, heap, snapshot
+from _sessions import contents, heap, snapshot, version
 from _sessions.heap import MISSING
-
-FILLERS = ("NOP", "PUSH_NULL", "EXTENDED_ARG")
 
 shared = sys.modules  # this module is imported outside any session
 
@@ -59,7 +57,7 @@ def code_of(value: Any) -> list[CodeType]:
 
 def instructions_of(code: CodeType) -> list[Any]:
     """Without what depends on line breaks, a docstring, or the imports of its module."""
-    steps = [one for one in dis.get_instructions(code) if one.opname not in FILLERS]
+    steps = version.steps_of(code)
     offsets = [one.offset for one in steps]
 
     def argument_of(step: dis.Instruction) -> object:
@@ -68,9 +66,10 @@ def instructions_of(code: CodeType) -> list[Any]:
             return None if type(constant) is CodeType else (type(constant).__name__, constant)
         if step.opcode in dis.hasjrel:
             return bisect.bisect_left(offsets, step.argval)
-        return step.argval if step.opcode in dis.hasname else step.arg
+        is_named = step.opcode in dis.hasname or step.opname in ("LOAD_FAST", "STORE_FAST")
+        return step.argval if is_named else step.arg
 
-    return [(one.opname.replace("LOAD_METHOD", "LOAD_ATTR"), argument_of(one)) for one in steps]
+    return [(one.opname, argument_of(one)) for one in steps]
 
 
 def fingerprint(value: object) -> list[Any]:
@@ -90,10 +89,10 @@ def assigned_names(cls: type, skipped_method: str = "") -> set[str]:
     found = set()
     methods = [value for name, value in vars(cls).copy().items() if name != skipped_method]
     for code in snapshot.flatten(map(code_of, methods)):
-        steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
+        steps = version.steps_of(code)
         for at, step in enumerate(steps[:-2]):
             is_class = step.argval in (cls.__name__, "cls", "__class__") or (
-                step.opname == "CALL" and steps[at - 3].argval == "type")
+                step.opname == "CALL" and steps[at - 2].argval == "type")
             first, second = steps[at + 1:at + 3]
             if is_class and first.opname == "STORE_ATTR":
                 found.add(first.argval)

@@ -2,7 +2,7 @@
 sources, and its variables and class attributes as values.
 
 It runs in a temporary copy of the world, and first recreates the program there (`arrival`). What
-that trial does not reproduce goes as byte code, like the code of a prompt."""
+that trial does not reproduce goes by value, like the code of a prompt."""
 
 from __future__ import annotations
 

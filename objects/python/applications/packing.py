@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from _sessions import applications, arrival, departure, imports, modules, remote, revision
-from _sessions import contents, tree, values, wishes
+from _sessions import codes, contents, statements, tree, values, wishes
 
 LOCKS: dict[type, Any] = {_thread.LockType: _thread.allocate_lock,
                           type(threading.RLock()): threading.RLock}
@@ -54,8 +54,9 @@ def has_fragile_keys(table: Any) -> bool:
     return not PLAIN.issuperset(map(type, table)) and any(map(hashes_attributes, table))
 
 
-def has_imports(code: types.CodeType) -> bool:
-    return any(step.opname == "IMPORT_NAME" for step in dis.get_instructions(code))
+def operands(code: types.CodeType, operation: str) -> set[str]:
+    return {step.argval for one in statements.with_nested([code])
+            for step in dis.get_instructions(one) if step.opname == operation}
 
 
 def name_of_method(method: Any) -> str | None:
@@ -91,7 +92,6 @@ class Packer(values.Packer):  # type: ignore[misc]
         self.classes: set[type] = set()  # that can go
         self.takes_all = False  # also applications and alarms that no object leads to
         self.alarms_left = 0
-        self.has_byte_code = False
         self.notes: list[str] = []
         self.tables: dict[int, Table] = {}
         self.steps: list[Any] = []  # for the next pickle
@@ -249,8 +249,12 @@ class Packer(values.Packer):  # type: ignore[misc]
             return by_name
         if home is None:
             made = super().of_function(function)
-            if program and (program.turns or has_imports(code)):
+            if program and (program.turns or operands(code, "IMPORT_NAME")):
                 made[2][1]["__program__"] = program
+            if isinstance(made[1][1], types.ModuleType):
+                self.steps.append((arrival.supply, function, {
+                    name: names[name].__name__ if type(names[name]) is types.ModuleType else None
+                    for name in operands(code, "LOAD_GLOBAL") & names.keys()}))
             return made
         if isinstance(program, applications.Application):
             self.steps.append((arrival.track, program, function))
@@ -267,7 +271,10 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
-        self.has_byte_code |= issubclass(kind, types.CodeType)
+        if kind is types.CodeType and (by_source := codes.of_code(thing)):
+            return by_source
+        if values.is_type_variable(thing) and (by_name := self.by_name(thing, thing.__name__)):
+            return by_name
         if kind is object and id(thing) in (places := departure.sentinels()):
             return self.by_name(thing, *places[id(thing)]) or NotImplemented
         if issubclass(kind, types.MethodType) and (name := name_of_method(thing)):

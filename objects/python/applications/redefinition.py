@@ -14,16 +14,21 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
-from _sessions import classes, contents, heap, modules, statements, update
+from _sessions import classes, contents, heap, modules, statements, update, version
 from _sessions.heap import MISSING, Private
 
 OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__doc__", "__annotations__", "__name__",
-               "__qualname__")
+               "__qualname__", *version.OF_GENERIC)
 OF_LAYOUT = ("__basicsize__", "__itemsize__", "__dictoffset__", "__weakrefoffset__", "__slots__",
              "__class__")
 LAYOUT_DESCRIPTORS = (types.MemberDescriptorType, types.GetSetDescriptorType)
 NEVER_COPIED = ("_abc_impl", "__program__", "__getattribute__", "__abstractmethods__")
 PARTS_MAX = 100  # of one decorated function
+FORWARDER = """def enclose({}):
+    def forwarder(*_arguments_, _successor_, **_keywords_):
+        {}
+        return _successor_(*_arguments_, **_keywords_)
+    return forwarder"""
 
 
 def swap_attribute(holder: object, name: str, old: object, new: object) -> None:
@@ -50,8 +55,13 @@ def functions_behind(value: object) -> list[Any]:
     return [part for part in parts if type(part) is FunctionType]
 
 
-def forwarder(*arguments: object, _successor_: Any, **keywords: object) -> Any:
-    return _successor_(*arguments, **keywords)
+def forwarder(variables: tuple[str, ...]) -> types.CodeType:
+    """Code for a function with this closure. It is compiled, so that it has a source."""
+    names: dict[str, Any] = {}
+    listed = ", ".join(variables)
+    exec(compile(FORWARDER.format(listed, f"nonlocal {listed}" if listed else ""), "<forwarder>",
+                 "exec"), names)
+    return names["enclose"](*variables).__code__  # type: ignore[no-any-return]
 
 
 def succeed(transaction: Any, old: Any, new: Any) -> bool:
@@ -59,8 +69,7 @@ def succeed(transaction: Any, old: Any, new: Any) -> bool:
     variables = old.__code__.co_freevars
     fits = old.__globals__ is new.__globals__ and variables == new.__code__.co_freevars and (
         variables in ((), ("__class__",)))
-    assign(transaction, old, "__code__",
-           new.__code__ if fits else forwarder.__code__.replace(co_freevars=variables))
+    assign(transaction, old, "__code__", new.__code__ if fits else forwarder(variables))
     if fits:
         for name in OF_FUNCTION:
             assign(transaction, old, name, getattr(new, name))

@@ -239,8 +239,9 @@ class Revision:
         for function, code, changed in steps:
             redefinition.assign(self.deployment, function, "__code__", code)
             if changed is not None:
+                has_text = ast.get_docstring(changed, clean=False) is not None
                 redefinition.assign(self.deployment, function, "__doc__",
-                                    ast.get_docstring(changed, clean=False))
+                                    code.co_consts[0] if has_text else None)
                 self.note_patched(code.co_qualname)
                 if any(type(one) is ast.ClassDef for one in ast.walk(changed)):
                     self.note(f"the classes that {code.co_qualname} has made keep their code")

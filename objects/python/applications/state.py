@@ -20,9 +20,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from _sessions import attributes, classes, contents, heap, modules, redefinition, statements
-from _sessions import wishes
+from _sessions import version, wishes
 
-FACTORY = "_dflt_"  # begins the variables in which a dataclass's __init__ has its factories
 HARMLESS = (dict, list, set, bytearray, collections.defaultdict, collections.OrderedDict,
             collections.Counter, collections.deque, itertools.count, collections, itertools)
 
@@ -50,8 +49,8 @@ def last_word(name: str) -> str:
 def put_cell(holder: object, variable: str, cell: Any, value: object) -> None:
     """Later subclasses of a dataclass take a factory from its field."""
     cell.cell_contents = value
-    if variable.startswith(FACTORY) and isinstance(holder, type):
-        field = classes.fields_of(holder).get(variable.removeprefix(FACTORY))
+    if (name := version.field_of(variable)) and isinstance(holder, type):
+        field = classes.fields_of(holder).get(name)
         if field is not None and callable(field.default_factory):
             field.default_factory = value
 
@@ -92,7 +91,7 @@ def places_in(module: ModuleType) -> dict[str, Place]:
                      if function.__globals__.get("__program__") is program
                      for part in enclosed(holder, function) if not is_code(part[1])]
             for name, part, put in parts:
-                name = name.removeprefix(FACTORY) if name.startswith(FACTORY) else f"{key}.{name}"
+                name = version.field_of(name) or f"{key}.{name}"
                 while f"{prefix}.{name}" in found:  # two decorators have the same variable
                     name += "_"
                 found[f"{prefix}.{name}"] = Place(title, holder, name, part, put)

@@ -11,6 +11,8 @@ from collections.abc import Iterable, Iterator
 from types import CodeType
 from typing import Any
 
+import _world
+
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 IMPORTS = (ast.Import, ast.ImportFrom)
 FUTURE_FLAGS = sum(getattr(__future__, name).compiler_flag for name in __future__.all_feature_names
@@ -178,7 +180,7 @@ class File:
     def __init__(self, path: str, text: bytes) -> None:
         """Raises SyntaxError."""
         self.path, self.text = path, text
-        self.code = compile(text, path, "exec", dont_inherit=True)
+        self.code = _world.keep_source(compile(text, path, "exec", dont_inherit=True), text)
         self.nodes: list[Any] = ast.parse(text, path).body
         self.module_nodes = [node for node in self.nodes if not is_main_guard(node)]
 
@@ -189,9 +191,9 @@ class File:
         if nodes[:1] != self.nodes[:1]:  # a string there is no docstring
             nodes = [ast.Pass(lineno=1, col_offset=0), *(
                 node for node in nodes if getattr(node, "module", None) != "__future__")]
-        code: CodeType = compile(ast.Module(nodes, []), self.path, "exec", dont_inherit=True,
-                                 flags=self.code.co_flags & FUTURE_FLAGS)
-        return code
+        code = compile(ast.Module(nodes, []), self.path, "exec", dont_inherit=True,
+                       flags=self.code.co_flags & FUTURE_FLAGS)
+        return _world.keep_source(code, self.text)  # type: ignore[no-any-return]
 
     @functools.cached_property
     def codes(self) -> dict[tuple[int, str], CodeType]:

@@ -279,7 +279,7 @@ class Coming:
 
     def make(self) -> Any:
         """NOTHING: it is the file that stands aside."""
-        made = values.read(io.BufferedReader(self.pieces), self.at_place, self.arrived)
+        made = values.read(io.BufferedReader(self.pieces), self.at_place, self.arrived, True)
         if not os.path.lexists(self.top):
             self.objects = [made]
             return made

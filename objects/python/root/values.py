@@ -19,9 +19,10 @@ import types
 import weakref
 from importlib.machinery import PathFinder
 
+import _world
 from sitecustomize import installed_path
 
-from _sessions import folders, imports, tree, wishes
+from _sessions import folders, imports, tree, version, wishes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,10 +32,11 @@ if TYPE_CHECKING:
 PLAIN = (type(None), bool, int, float, complex, str, bytes, range)
 CODE = (types.FunctionType, types.BuiltinFunctionType, types.ModuleType, type)
 OF_FUNCTION = ("__defaults__", "__kwdefaults__", "__dict__", "__doc__", "__module__",
-               "__qualname__", "__annotations__")
+               "__qualname__", "__annotations__", *version.OF_GENERIC)
 WITH_SINGLETONS = ("dataclasses", "random", "os")  # modules that know objects by their identity
 NOT_OF_CLASS = ("_abc_impl", "__program__")
 HEAP_TYPE = 1 << 9
+SHARED_SOURCE_MAX = 1024  # characters in what a control loop shares; scans compare it
 
 # Of classes, and of the programs that have arrived.
 tokens: weakref.WeakKeyDictionary[Any, bytes] = weakref.WeakKeyDictionary()
@@ -58,6 +60,13 @@ def is_library(module: object) -> bool:
     return top != "__main__" and (top in sys.stdlib_module_names or top in imports.shared
                                   or top == "control"
                                   or PathFinder.find_spec(top, installed_path()) is not None)
+
+
+def is_type_variable(thing: Any) -> bool:
+    """And no module defines it."""
+    return type(thing).__module__ == "typing" and type(thing).__name__ in (
+        "TypeVar", "ParamSpec", "TypeVarTuple") and thing.__module__ in ("typing", "__main__") and (
+            getattr(imports.shared["typing"], thing.__name__, None) is not thing)
 
 
 def below(thing: Any, name: str) -> Any:
@@ -88,6 +97,14 @@ def make_module(name: str) -> types.ModuleType:
 
 def fill_module(module: types.ModuleType, names: dict[str, Any]) -> None:
     vars(module).update(names, __builtins__=builtins)
+
+
+def make_code(byte_code: bytes, python: str = version.UNNAMED, text: object = None) -> Any:
+    if python != version.NAME:
+        sys.exit(f"these objects have byte code of Python {python} without its source, which "
+                 f"this world's Python {version.NAME} cannot run; use a world of `create "
+                 f"--python {python}`")
+    return _world.keep_source(marshal.loads(byte_code), text)
 
 
 def make_function(code: types.CodeType, home: Any, name: str, cells: Any) -> types.FunctionType:
@@ -164,6 +181,7 @@ class Packer(_pickle.Pickler):
             setattr(self, "persistent_id", place_of)
         self.homes: dict[int, dict[str, Any]] = {}
         self.is_lean = is_lean
+        self.source_max = sys.maxsize if place_of else SHARED_SOURCE_MAX
 
     def reducer_override(self, thing: Any) -> Any:
         if isinstance(thing, types.ModuleType):
@@ -215,7 +233,13 @@ class Packer(_pickle.Pickler):
         kind = type(thing)
         module = str(kind.__module__)
         if isinstance(thing, types.CodeType):
-            return marshal.loads, (marshal.dumps(thing, 2),)  # later forms differ from time to time
+            text = _world.source_of(thing) or ""
+            return make_code, (marshal.dumps(thing, 2),  # later forms differ from time to time
+                               version.NAME, text if len(text) <= self.source_max else None)
+        if (module, kind.__name__) == ("dataclasses", "_DataclassParams"):
+            return version.make_slotted, (kind, {one: getattr(thing, one) for one in kind.__slots__})
+        if is_type_variable(thing):
+            return version.of_type_variable(thing)
         if isinstance(thing, types.CellType):
             content = (thing.cell_contents,) if thing != make_cell() else None
             return make_cell, (), content, None, None, fill_cell
@@ -277,35 +301,37 @@ def unpack(content: bytes) -> Any:
 
 
 class Reader(_pickle.Unpickler):
-    def __init__(self, file: Any, at_place: Callable[[Any], Any],
-                 check_byte_code: Callable[[], None]) -> None:
+    def __init__(self, file: Any, at_place: Callable[[Any], Any]) -> None:
         super().__init__(file)
         setattr(self, "persistent_load",
                 lambda place: at_place(place) if type(place) is tuple else place)
-        self.check_byte_code = check_byte_code
 
     def find_class(self, module: str, name: str) -> Any:
         if (module, name) == ("marshal", "loads"):
-            self.check_byte_code()
-        return super().find_class(module, name)
+            return make_code
+        return super().find_class(version.MOVED_MODULES.get(module, module), name)
 
 
 def read(file: Any, at_place: Callable[[Any], Any], arrived: list[Any] | None = None,
-         check_byte_code: Callable[[], None] = lambda: None) -> Any:
+         may_be_foreign: bool = False) -> Any:
     """What a Packer with `place_of` has written, and the steps that `past.Packer` appends.
 
-    `arrived` gets the programs and alarms, for `arrival.settle`."""
-    reader = Reader(file, at_place, check_byte_code)
+    `arrived` gets the programs and alarms, for `arrival.settle`. `may_be_foreign`: another version
+    of Python may have written it; that takes about 100 bytes more for each object."""
+    reader = Reader(file, at_place)
     value, steps = reader.load(), []
     try:
         while (more := reader.load()) is not None:
             steps += more
     except EOFError:
         pass  # another Packer, or an earlier release, appends nothing
+    if may_be_foreign:
+        version.complete(reader.memo.copy().values())
     del reader
     for step in steps:
-        if step[0] is not None:
-            step[0](*step[1:])
+        function, arguments = step[0], step[1:]  # `arrival.refill_table` counts these references
+        if function is not None:
+            function(*arguments)
     if arrived is not None:
         arrived += [one for step in steps if step[0] is None for one in step[1:]]
     return value

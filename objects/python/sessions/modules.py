@@ -308,6 +308,9 @@ class Loader(external.SourceFileLoader):  # type: ignore[misc]
     def get_data(self, path: str) -> Any:
         return self.text if path == self.path and self.text is not None else super().get_data(path)
 
+    def get_code(self, name: str) -> Any:
+        return _world.keep_source(super().get_code(name), self.text)
+
     def exec_module(self, module: ModuleType) -> None:
         if not self.is_stored:
             self.text = super().get_data(self.path)
@@ -348,5 +351,5 @@ def install() -> None:
     sys.meta_path.insert(sys.meta_path.index(external.PathFinder), Finder)
     names = vars(sys.modules["builtins"])
     names["__import__"] = _world.import_in_program(names["__import__"])
-    for function in Loader.exec_module, Program.execute:  # tracebacks leave these out
+    for function in Loader.exec_module, Loader.get_code, Program.execute:  # not for tracebacks
         function.__code__ = function.__code__.replace(co_filename="<frozen importlib._bootstrap>")

@@ -93,7 +93,8 @@ def read(compiler: codeop.CommandCompiler) -> tuple[str, CodeType | None]:
     import ast
 
     statements = ast.Interactive(ast.parse(source, "<stdin>").body)
-    return source, compile(statements, "<stdin>", "single", dont_inherit=True)
+    code = compile(statements, "<stdin>", "single", dont_inherit=True)
+    return source, _world.keep_source(code, source)
 
 
 def run_statement(source: bytes, code: CodeType) -> None:

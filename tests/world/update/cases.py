@@ -176,7 +176,12 @@ class Cases(unittest.TestCase):
                     f"@update\n{source}; new = True")
             self.check("a.new and repr(a) == before")
         self.refused("fields", "@update\nclass T(typing.NamedTuple): x: int; y: int")
-        self.refused("has a __dict__", "class N(int): pass\nn = N()\n@update\nclass N(int): pass")
+        number = "class N(int): pass\nn = N(5); n.unit = 'm'\n@update\nclass N(int): pass"
+        if sys.version_info < (3, 13):
+            self.refused("has a __dict__", number)
+        else:
+            self.do(number)
+            self.check("type(n) is N, n, n.unit", (True, 5, "m"))
         self.refused("built-in base", "d = D()\n@update\nclass D(list): pass")
 
     def test_abstract_classes(self):

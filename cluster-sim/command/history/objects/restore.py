@@ -64,16 +64,11 @@ def printable(text: str) -> str:
 def read_objects(file: Any, at_place: Callable[[Any], Any], byte_code: tuple[int, str],
                  arrived: list[Any]) -> Any:
     """`byte_code`: as the exporting Python had it. `arrived`: for `settle`."""
-    def check() -> None:
-        if byte_code[0] != BYTE_CODE[0]:
-            sys.exit(f"these objects have byte code of Python {byte_code[1]}, which this world's "
-                     f"Python {BYTE_CODE[1]} cannot run; use a world with that version")
-
     if arrival is None:
-        check()
         return values.read(file, at_place)
     known = set(values.classes)
-    objects = values.read(file, at_place, arrived, check)
+    objects = (values.read(file, at_place, arrived) if byte_code[0] == BYTE_CODE[0]
+               else values.read(file, at_place, arrived, True))
     rehash([one for token, one in list(values.classes.items()) if token not in known
             and isinstance(one, type) and isinstance(one.__hash__, types.FunctionType)])
     return objects
@@ -223,6 +218,8 @@ class Packer(past.Packer):  # type: ignore[misc]
         super().__init__(file, None, export.sessions)
         self.locate, self.named_modules = export.locate, export.modules
         self.plain: dict[int, bool] = {}  # by the id of a class
+        self.functions: dict[int, Any] = {}  # by the id of their code
+        self.byte_code: list[types.CodeType] = []  # that has no source
 
     def place_of(self, thing: Any) -> object:
         if (kind := type(thing)) is dict and id(thing) in self.sessions:
@@ -234,12 +231,15 @@ class Packer(past.Packer):  # type: ignore[misc]
         if self.plain.get(key):
             return NotImplemented
         reduced = super().reducer_override(thing)
+        if type(thing) is types.CodeType and type(reduced[1][0]) is bytes:
+            self.byte_code.append(thing)
         if key not in self.plain:
             self.plain[key] = id(thing) not in self.left_out and is_plain(type(thing))
         return reduced
 
     def of_function(self, function: Any) -> Any:
         """As byte code, it keeps sharing its globals with their module."""
+        self.functions[id(function.__code__)] = function
         module = self.named_modules.get(id(function.__globals__))
         self.modules = {} if module is None else {module.__name__: module}
         return super().of_function(function)
@@ -353,6 +353,17 @@ class Export:
             yield printable(f"{len(lost)} instances of your classes are lost: {', '.join(names)}")
         if self.takes_all and self.alarms_left():
             yield f"{self.alarms_left()} alarms are lost: their objects have not come back"
+
+    def notes_on_byte_code(self) -> Iterator[str]:
+        codes = self.packer.byte_code
+        listed = {id(self.packer.functions.get(id(one), one)): one for one in codes[:LISTED_MAX]}
+        places = self.places_of(listed, self.entries) | self.places_of(
+            listed, [one for one in self.entries if one[0][:1] == "/"])
+        if codes:
+            yield f"only Python {BYTE_CODE[1]} runs this code without source ({len(codes)} in all):"
+        for key, code in listed.items():
+            yield "  " + printable(f"{places.get(key, '....')[1:]}: {code.co_qualname}, "
+                                   f"of {code.co_filename}")
 
     def alarms_left(self) -> int:
         count: int = getattr(self.packer, "alarms_left", 0)

@@ -1,9 +1,12 @@
 """Pickles objects in a copy of the world and loads them there, to learn what cannot move.
 
-It runs after restore.py, with the same globals."""
+It runs after restore.py, with the same globals. For another version of Python, the command then
+installs that in the copy, and calls `finish_trial` in it."""
 
 from __future__ import annotations
 
+import dis
+import functools
 import gc
 import io
 import os
@@ -11,16 +14,18 @@ import pickle
 import sys
 import types
 from collections.abc import Iterable, Iterator
+from importlib.machinery import EXTENSION_SUFFIXES, PathFinder
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from restore import (BYTE_CODE, Export, calls, eidolon, export_all, free_bytes, jobs, nodes,
-                         notes, past, printable, read_other_interpreters, title_of, try_each,
-                         values)
+    from restore import (BYTE_CODE, Export, Import, calls, eidolon, export_all, free_bytes, jobs,
+                         nodes, notes, past, printable, read_objects, read_other_interpreters,
+                         title_of, try_each, values)
 
 INTERPRETER_BYTES = 12 << 20  # without objects, while it runs restore.py
 NAME_BYTES = 160  # for each object; its socket is left out if memory is short
 BLOCK_BYTES = 64  # the average of Python's small allocations
+TRIAL_FILE = "/usr/lib/eidolon/trial"  # only in the copy
 REMOVED_NAMES = frozenset("micropython uctypes sleep_ms sleep_us ticks_ms ticks_us ticks_diff "
                           "utime uasyncio usocket mem_free mem_alloc ilistdir".split())
 
@@ -102,22 +107,97 @@ def running_programs(loops: list[str]) -> Iterator[str]:
         yield f"session {name} will end, with its control loops and its variables"
 
 
+def users_functions() -> Iterator[Any]:
+    is_library = functools.cache(values.is_library)
+    return (one for one in gc.get_objects() if type(one) is types.FunctionType
+            and not is_library(str(one.__globals__.get("__name__"))))
+
+
 def uses_of_removed_names() -> Iterator[str]:
     """The trial loads objects in the old Python, which still has them."""
     found: dict[str, set[str]] = {}
-    for one in gc.get_objects():
-        if issubclass(type(one), types.FunctionType) and (
-                names := REMOVED_NAMES.intersection(one.__code__.co_names)):
-            if not values.is_library(one.__globals__.get("__name__")):
-                found.setdefault(one.__code__.co_filename, set()).update(names)
+    for one in users_functions():
+        if names := REMOVED_NAMES.intersection(one.__code__.co_names):
+            found.setdefault(one.__code__.co_filename, set()).update(names)
     for file, used in sorted(found.items()):
         yield printable(f"{file} uses {', '.join(sorted(used))}: the new Python lacks "
                         "MicroPython's names; see \"Upgrade steps\" in CHANGELOG.md")
 
 
+def needed_modules(export: Export) -> dict[str, str]:
+    """Those of the standard library that no pickle may name, each with who needs it."""
+    found = {value.__name__: title_of(place, name) for place, name, value in export.entries
+             if type(value) is types.ModuleType and values.is_library(value.__name__)}
+    codes = list({one.__code__ for one in users_functions()})
+    for code in codes:  # which grow
+        codes += [one for one in code.co_consts if type(one) is types.CodeType]
+        if not sys.stdlib_module_names.isdisjoint(one.partition(".")[0] for one in code.co_names):
+            steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
+            is_optional = {"ImportError", "ModuleNotFoundError"} & set(code.co_names)
+            found.update((step.argval, f"{code.co_qualname} of {code.co_filename}")
+                         for level, step in zip(steps, steps[2:])
+                         if step.opname == "IMPORT_NAME" and not level.argval and not is_optional)
+    own = {one.__globals__.get("__name__") for one in gc.get_objects()
+           if type(one) is types.FunctionType and "__program__" in one.__globals__}
+    return {top: user for name, user in found.items()
+            if (top := name.partition(".")[0]) not in own and is_standard(top)}
+
+
+def is_standard(name: str) -> bool:
+    path = [one for one in sys.path if one.startswith(sys.base_prefix)]
+    return name in sys.builtin_module_names or bool(PathFinder.find_spec(name, path))
+
+
+def installed_packages() -> set[str]:
+    """Those of `apt` and `pip` that this Python can import, by their top-level names."""
+    found = set()
+    for folder in filter(os.path.isdir, [one for one in sys.path if one.endswith("-packages")]):
+        for entry in os.scandir(folder):
+            files = nodes.below(entry.path) if entry.is_dir() else [entry]
+            suffixes = {"." + one.name.partition(".")[2] for one in files}
+            is_built = any(one.startswith(".cpython-") and one.endswith(".so") for one in suffixes)
+            if suffixes & ({EXTENSION_SUFFIXES[0]} if is_built else {".py", *EXTENSION_SUFFIXES}):
+                found.add(entry.name.partition(".")[0])
+    return {name for name in found if name.isidentifier()} - {"eidolon"}
+
+
+def prepare_change(trial: Trial) -> None:
+    """Prints `r REASON` for each loss, and leaves what `finish_trial` needs."""
+    export = trial.export
+    if export.packer.byte_code:
+        print("r", "some code has no source; define its class or function again" if hasattr(
+            values, "make_code") else "this Python keeps no sources; first run `object upgrade "
+            f"--python {BYTE_CODE[1]}`, and define again what that still lists")
+    for place, name, _ in trial.failed.values():
+        print("r", title_of(place, name), "would be lost; repair or delete it")
+    for loss in export.losses():
+        print("r", loss)
+    with open(TRIAL_FILE, "wb") as file:
+        pickle.dump((installed_packages(), needed_modules(export)), file)
+        file.writelines(trial.pieces)
+
+
+def finish_trial() -> None:
+    """In the new Python. Prints `r REASON` for each loss, and `- TEXT` for the user."""
+    python, arrived = f"Python {BYTE_CODE[1]}", list[Any]()
+    with open(TRIAL_FILE, "rb") as file:
+        packages, modules = pickle.load(file)
+        if lost := " ".join(sorted(packages - installed_packages())):
+            print("r", printable(f"{python} lacks these packages; install or remove them: {lost}"))
+        for name in sorted(modules.keys() - installed_packages()):
+            if not is_standard(name):
+                print("r", printable(f"{python} has no module {name}, which {modules[name]} needs"))
+        try:
+            read_objects(file, Import(0, 0, True, True).at_place, pickle.load(file)[0], arrived)
+        except (Exception, SystemExit) as error:
+            print("r", printable(f"{python} cannot load the objects: {error!r}"))
+    for _, text in (one for program in arrived for one in getattr(program, "errors", ())):
+        print("-", printable(f"{python} will skip: {text}"))
+
+
 def print_files() -> None:
     """The listing of python_files.h."""
-    sha256 = __import__("_sha256").sha256  # it needs no OpenSSL
+    sha256 = __import__("_sha2" if is_standard("_sha2") else "_sha256").sha256  # it needs no OpenSSL
     for entry in nodes.below(sys.base_prefix):
         if entry.is_file(follow_symlinks=False) and entry.path.isprintable():
             with open(entry.path, "rb") as file:
@@ -125,8 +205,9 @@ def print_files() -> None:
             print("f", entry.path, sha256(content).hexdigest(), len(content))
 
 
-def try_upgrade(magic: int) -> None:
-    """Prints notes, files, `c SESSION` for each one to end, and `m OLD_MIB NEW_MIB PROCESSES`."""
+def try_upgrade(magic: int, version: str = "") -> None:
+    """Prints notes, files, `c SESSION` for each one to end, `m OLD_MIB NEW_MIB PROCESSES`, and the
+    lines of `prepare_change`."""
     with open("/proc/self/status") as file:
         old_kib = next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
     loops, others = list(sessions_with_loops()), list(other_processes())
@@ -137,15 +218,17 @@ def try_upgrade(magic: int) -> None:
                      + " ".join(others))
     read_other_interpreters()
     export = export_all([name for name in eidolon.sessions() if name not in loops], True)
-    new_bytes = INTERPRETER_BYTES + Trial(export).peak_bytes + len(export.entries) * NAME_BYTES
-    if magic != BYTE_CODE[0] and getattr(export.packer, "has_byte_code", True):
-        sys.exit(f"this release's Python cannot run the byte code of the world's Python "
-                 f"{BYTE_CODE[1]}, which some classes or functions need; nothing was changed")
+    trial = Trial(export)
+    new_bytes = INTERPRETER_BYTES + trial.peak_bytes + len(export.entries) * NAME_BYTES
+    if magic != BYTE_CODE[0]:
+        new_bytes += trial.peak_bytes  # `values.read` then lists all objects
+        prepare_change(trial)
     opened = [path for path, (user, _, mode, _, _) in export.permissions.items()
               if calls is None and not path.endswith("/") and (user or (mode or 0) & 0o022)]
     if opened:
         notes.append(f"other users will be able to call {len(opened)} objects, by the owner or "
                      f"mode of their sockets: {printable(' '.join(opened))}")
+    notes.extend(export.notes_on_byte_code())
     if not notes and not export.left_out:
         notes.append("all objects can move, and no Python program is running")
     export.print_notes()
