@@ -214,7 +214,8 @@ class VersionsTest(MovingTest):
 
     def test_trial_refuses_to_lose_a_module_or_a_package(self):
         packages = "/usr/local/lib/python%s/dist-packages"
-        self.write({"money.py": "", "both/__init__.py": "", "built/__init__.py": ""}, packages % OLD)
+        self.write({"money.py": "", "both/__init__.py": "", "built/__init__.py": ""},
+                   packages % OLD)
         self.run_source("import xdrlib\nroot.packer = xdrlib.Packer()\n"
                         "def later():\n import telnetlib, json\n"
                         "def optional():\n try: import imp\n except ImportError: pass")

@@ -253,7 +253,7 @@ class Packer(values.Packer):  # type: ignore[misc]
                 made[2][1]["__program__"] = program
             if isinstance(made[1][1], types.ModuleType):
                 self.steps.append((arrival.supply, function, {
-                    name: names[name].__name__ if type(names[name]) is types.ModuleType else None
+                    name: names[name].__name__ if type(names[name]) is type(os) else None
                     for name in operands(code, "LOAD_GLOBAL") & names.keys()}))
             return made
         if isinstance(program, applications.Application):
@@ -271,7 +271,7 @@ class Packer(values.Packer):  # type: ignore[misc]
 
     def of_instance(self, thing: Any) -> Any:
         kind = type(thing)
-        if kind is types.CodeType and (by_source := codes.of_code(thing)):
+        if issubclass(kind, types.CodeType) and (by_source := codes.of_code(thing)):
             return by_source
         if values.is_type_variable(thing) and (by_name := self.by_name(thing, thing.__name__)):
             return by_name

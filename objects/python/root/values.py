@@ -237,7 +237,7 @@ class Packer(_pickle.Pickler):
             return make_code, (marshal.dumps(thing, 2),  # later forms differ from time to time
                                version.NAME, text if len(text) <= self.source_max else None)
         if (module, kind.__name__) == ("dataclasses", "_DataclassParams"):
-            return version.make_slotted, (kind, {one: getattr(thing, one) for one in kind.__slots__})
+            return version.make_slotted, (kind, thing.__getstate__()[1])
         if is_type_variable(thing):
             return version.of_type_variable(thing)
         if isinstance(thing, types.CellType):

@@ -231,7 +231,7 @@ class Packer(past.Packer):  # type: ignore[misc]
         if self.plain.get(key):
             return NotImplemented
         reduced = super().reducer_override(thing)
-        if type(thing) is types.CodeType and type(reduced[1][0]) is bytes:
+        if issubclass(type(thing), types.CodeType) and type(reduced[1][0]) is bytes:
             self.byte_code.append(thing)
         if key not in self.plain:
             self.plain[key] = id(thing) not in self.left_out and is_plain(type(thing))

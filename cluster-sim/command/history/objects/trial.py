@@ -109,7 +109,7 @@ def running_programs(loops: list[str]) -> Iterator[str]:
 
 def users_functions() -> Iterator[Any]:
     is_library = functools.cache(values.is_library)
-    return (one for one in gc.get_objects() if type(one) is types.FunctionType
+    return (one for one in gc.get_objects() if issubclass(type(one), types.FunctionType)
             and not is_library(str(one.__globals__.get("__name__"))))
 
 
@@ -127,10 +127,10 @@ def uses_of_removed_names() -> Iterator[str]:
 def needed_modules(export: Export) -> dict[str, str]:
     """Those of the standard library that no pickle may name, each with who needs it."""
     found = {value.__name__: title_of(place, name) for place, name, value in export.entries
-             if type(value) is types.ModuleType and values.is_library(value.__name__)}
+             if type(value) is type(sys) and values.is_library(value.__name__)}
     codes = list({one.__code__ for one in users_functions()})
     for code in codes:  # which grow
-        codes += [one for one in code.co_consts if type(one) is types.CodeType]
+        codes += [one for one in code.co_consts if isinstance(one, types.CodeType)]
         if not sys.stdlib_module_names.isdisjoint(one.partition(".")[0] for one in code.co_names):
             steps = [one for one in dis.get_instructions(code) if one.opname != "EXTENDED_ARG"]
             is_optional = {"ImportError", "ModuleNotFoundError"} & set(code.co_names)
@@ -138,7 +138,7 @@ def needed_modules(export: Export) -> dict[str, str]:
                          for level, step in zip(steps, steps[2:])
                          if step.opname == "IMPORT_NAME" and not level.argval and not is_optional)
     own = {one.__globals__.get("__name__") for one in gc.get_objects()
-           if type(one) is types.FunctionType and "__program__" in one.__globals__}
+           if issubclass(type(one), types.FunctionType) and "__program__" in one.__globals__}
     return {top: user for name, user in found.items()
             if (top := name.partition(".")[0]) not in own and is_standard(top)}
 
@@ -151,8 +151,8 @@ def is_standard(name: str) -> bool:
 def installed_packages() -> set[str]:
     """Those of `apt` and `pip` that this Python can import, by their top-level names."""
     found = set()
-    for folder in filter(os.path.isdir, [one for one in sys.path if one.endswith("-packages")]):
-        for entry in os.scandir(folder):
+    for directory in filter(os.path.isdir, [one for one in sys.path if one.endswith("-packages")]):
+        for entry in os.scandir(directory):
             files = nodes.below(entry.path) if entry.is_dir() else [entry]
             suffixes = {"." + one.name.partition(".")[2] for one in files}
             is_built = any(one.startswith(".cpython-") and one.endswith(".so") for one in suffixes)
@@ -206,8 +206,8 @@ def print_files() -> None:
 
 
 def try_upgrade(magic: int, version: str = "") -> None:
-    """Prints notes, files, `c SESSION` for each one to end, `m OLD_MIB NEW_MIB PROCESSES`, and the
-    lines of `prepare_change`."""
+    """Prints notes, files, `c SESSION` for each one to end, `m OLD_MIB NEW_MIB PROCESSES`, and
+    the lines of `prepare_change`."""
     with open("/proc/self/status") as file:
         old_kib = next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
     loops, others = list(sessions_with_loops()), list(other_processes())
