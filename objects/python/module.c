@@ -283,6 +283,7 @@ static PyMethodDef functions[] = {
     {"collect_from", garbage_collect_from, METH_O, NULL},
     {"tidy", garbage_tidy, METH_NOARGS, NULL},
     {"spare_callers", garbage_spare_callers, METH_NOARGS, NULL},
+    {"follow_limit", version_follow_limit, METH_NOARGS, NULL},
     {"keep_source", sources_keep, METH_VARARGS, NULL},
     {"source_of", sources_get, METH_O, NULL},
     {"sift", walks_sift, METH_VARARGS, NULL},

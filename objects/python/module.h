@@ -17,4 +17,7 @@ PyObject *module_make(void);
 /* Flush the `print` buffer of the calling thread, which has crashed. */
 void module_abandon_print(void);
 
+/* follow_limit(): let C code of this thread recurse as deep as `sys.setrecursionlimit` allows. */
+PyObject *version_follow_limit(PyObject *module, PyObject *none);
+
 #endif

@@ -1,6 +1,7 @@
 #include "objects/python/version.h"
 
 #include "objects/python/limits.h"
+#include "objects/python/module.h"
 
 static void (*on_taken)(PyThreadState *);
 static void (*on_leaving)(void);
@@ -61,6 +62,12 @@ void version_note_stack(size_t bytes)
     (void)bytes;
 }
 
+PyObject *version_follow_limit(PyObject *module, PyObject *none)
+{
+    (void)module, (void)none;
+    Py_RETURN_NONE;
+}
+
 void version_release_imports(void)
 {
     while (_PyImport_ReleaseLock() > 0) {
@@ -109,6 +116,14 @@ void version_note_stack(size_t bytes)
     has_new_levels = bytes / STACK_BYTES_A_LEVEL > Py_C_RECURSION_LIMIT;
     if (has_new_levels)
         c_levels_max = (int)Py_MIN(bytes / STACK_BYTES_A_LEVEL, INT_MAX);
+}
+
+PyObject *version_follow_limit(PyObject *module, PyObject *none)
+{
+    PyThreadState *thread = PyThreadState_Get();
+    (void)module, (void)none;
+    thread->c_recursion_remaining = thread->py_recursion_remaining;
+    Py_RETURN_NONE;
 }
 
 void __wrap__PyEval_AcquireLock(PyThreadState *thread)

@@ -40,7 +40,6 @@ void version_heed_pending(void);
 
 /* Let C code of the calling thread, which is new, recurse as deep as this stack allows. Needs no GIL. */
 void version_note_stack(size_t bytes);
-
 /* Release the import lock, however often the calling thread has taken it. */
 void version_release_imports(void);
 

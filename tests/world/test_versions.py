@@ -69,6 +69,11 @@ CODE = {
             def value(self):
                 with seven() as value: return value
         it = functools.partial(getattr, Lazy(), "value")""",
+    "cached": """
+        import functools
+        @functools.lru_cache(7)
+        def depth(n): return n and depth(n - 1) + 1
+        it = lambda: depth(depth.cache_info().maxsize)""",
     "generic": """
         import typing
         Item = typing.TypeVar("Item", bound=int)
@@ -189,6 +194,14 @@ class VersionsTest(MovingTest):
                    "Typed.__type_params__[0].__bound__ is int, "
                    "Typed.get.__type_params__[0].__default__ is str",
                    (2, "Gets\n2.", 3, True, True))
+
+    def test_long_chain_leaves_each_version_and_an_endless_one_is_reported(self):
+        self.run_source("import functools, types\nlink = lambda rest, _: types.SimpleNamespace("
+                        "rest=rest)\nroot.chain = functools.reduce(link, range(5000))")
+        for _ in range(2):
+            self.assert_complete(self.move(python=NEW))
+        self.run_source("root.chain = functools.reduce(link, range(25000))")
+        self.assertIn("root.chain is not restored: RecursionError", self.move(python=NEW))
 
     def test_source_is_freed_with_its_code(self):
         self.run_source("import sys, _world\nexec('def f(): return lambda: 1')\n"

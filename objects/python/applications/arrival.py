@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import _thread
 import ast
+import functools
 import io
 import os
 import sys
@@ -102,6 +103,10 @@ def supply(function: Any, used: dict[str, str | None]) -> None:
             raise ImportError(f"{function.__code__.co_qualname} needs {name}, which this version "
                               f"of {function.__globals__['__name__']} lacks")
         function.__globals__[name] = imports.own_module(module)
+
+
+def make_cached(function: Any, parameters: dict[str, Any]) -> Any:
+    return functools.lru_cache(**parameters)(function)
 
 
 def track(program: Any, function: Any) -> None:

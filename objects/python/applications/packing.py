@@ -20,12 +20,15 @@ import types
 from collections.abc import Iterator
 from typing import Any
 
+import _world
+
 from _sessions import applications, arrival, departure, imports, modules, remote, revision
 from _sessions import codes, contents, statements, tree, values, wishes
 
 LOCKS: dict[type, Any] = {_thread.LockType: _thread.allocate_lock,
                           type(threading.RLock()): threading.RLock}
 CONTAINERS = (list, tuple, dict, set, frozenset, collections.deque, bytearray)
+CACHED = type(functools.cache(len))
 PLAIN = frozenset(values.PLAIN)
 TRUNCATED = b"\xff"  # no opcode of pickle
 
@@ -112,6 +115,7 @@ class Packer(values.Packer):  # type: ignore[misc]
         return place
 
     def dump(self, value: object) -> None:
+        _world.follow_limit()  # the caller has chosen that for its stack
         for program in list(modules.all_programs):
             modules.mark_classes(vars(program.main()) if program.main() else {})
         super().dump(value)
@@ -170,6 +174,9 @@ class Packer(values.Packer):  # type: ignore[misc]
             made = reduce(thing) if reduce else thing.__reduce_ex__(5)
         if isinstance(made, str) and (by_name := self.by_name(thing, made)):
             return by_name
+        if kind is CACHED and thing is not kind and not values.is_library(thing.__module__):
+            state = {name: one for name, one in vars(thing).items() if name != "cache_parameters"}
+            return arrival.make_cached, (thing.__wrapped__, thing.cache_parameters()), state
         if made is NotImplemented or isinstance(made, str):  # it goes by its name
             _pickle.dumps(thing, 5)
         return made

@@ -197,7 +197,7 @@ def finish_trial() -> None:
 
 def print_files() -> None:
     """The listing of python_files.h."""
-    sha256 = __import__("_sha2" if is_standard("_sha2") else "_sha256").sha256  # it needs no OpenSSL
+    sha256 = __import__("_sha2" if is_standard("_sha2") else "_sha256").sha256  # without OpenSSL
     for entry in nodes.below(sys.base_prefix):
         if entry.is_file(follow_symlinks=False) and entry.path.isprintable():
             with open(entry.path, "rb") as file:
