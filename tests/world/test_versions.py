@@ -106,7 +106,7 @@ class VersionsTest(MovingTest):
         """As `object upgrade` does in its copy. Returns the notes, and the reasons to refuse."""
         source = self.world
         self.run_source(SCRIPT, SESSION)
-        said = source.value(f"{TRIAL}\ntry_upgrade(0, '{NEW}')", SESSION)
+        said = source.value(f"{TRIAL}\ntry_upgrade(0)", SESSION)
         if not re.search("^r ", said, re.M):
             left = source.value("open(TRIAL_FILE, 'rb').read().hex()", SESSION)
             self.new_world(python=NEW)

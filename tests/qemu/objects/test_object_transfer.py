@@ -109,8 +109,7 @@ class Archives(Case):
         self.assertExit(target.try_command("object", "import", file, "/store"), FAILED, "exists")
         target.execute("assert 'motd' not in shop")
 
-        good, magic = file.read_bytes(), target.execute(
-            "import importlib.util; print(importlib.util.MAGIC_NUMBER.hex())")
+        good = file.read_bytes()
 
         def altered(old, new):
             body = good[:-32].replace(old, new)
@@ -120,8 +119,7 @@ class Archives(Case):
                                (good[:-1], "truncated"), (good[:20], "truncated"),
                                (good.replace(b"hello", b"jello"), "damaged"),
                                (altered(b"objects 1", b"objects 2"), "later release"),
-                               (altered(bytes.fromhex(magic), b"\1\1\r\n"), "byte code"),
-                               (altered(b"marshal", b"missing"), "missing")):
+                               (altered(b"compiled", b"missing_"), "missing")):
             file.write_bytes(content)
             self.assertExit(target.try_command("object", "import", file, "/new"), FAILED, words)
         self.assertEqual(shell(target, "test ! -e /new && ls /usr/lib/eidolon/loose"), "")

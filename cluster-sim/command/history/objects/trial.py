@@ -195,19 +195,9 @@ def finish_trial() -> None:
         print("-", printable(f"{python} will skip: {text}"))
 
 
-def print_files() -> None:
-    """The listing of python_files.h."""
-    sha256 = __import__("_sha2" if is_standard("_sha2") else "_sha256").sha256  # without OpenSSL
-    for entry in nodes.below(sys.base_prefix):
-        if entry.is_file(follow_symlinks=False) and entry.path.isprintable():
-            with open(entry.path, "rb") as file:
-                content = file.read()
-            print("f", entry.path, sha256(content).hexdigest(), len(content))
-
-
-def try_upgrade(magic: int, version: str = "") -> None:
-    """Prints notes, files, `c SESSION` for each one to end, `m OLD_MIB NEW_MIB PROCESSES`, and
-    the lines of `prepare_change`."""
+def try_upgrade(magic: int) -> None:
+    """Prints notes, `c SESSION` for each one to end, `m OLD_MIB NEW_MIB`, and the lines of
+    `prepare_change`. `magic`: of the new Python's byte code."""
     with open("/proc/self/status") as file:
         old_kib = next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
     loops, others = list(sessions_with_loops()), list(other_processes())
@@ -234,5 +224,4 @@ def try_upgrade(magic: int, version: str = "") -> None:
     export.print_notes()
     for name in loops:
         print("c", name)
-    print_files()
-    print("m", old_kib >> 10, new_bytes >> 20, len(others))
+    print("m", old_kib >> 10, new_bytes >> 20)
