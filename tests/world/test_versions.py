@@ -240,9 +240,18 @@ class VersionsTest(MovingTest):
                          ".*no module xdrlib, which session main: xdrlib needs\n"
                          ".*cannot load the objects: .*xdrlib.*$")
 
+    def test_parsers_get_the_attributes_of_the_new_version(self):
+        self.run_source("import argparse, configparser\n"
+                        "ini, words = configparser.ConfigParser(), argparse.ArgumentParser()\n"
+                        "words.add_subparsers().add_parser('go').add_argument('--to')")
+        self.assert_complete(self.move(python=NEW))
+        self.check("ini.read_string('# c\\n[a]\\nb=1') or ini['a']['b'], "
+                   "words.parse_args(['go', '--to', 'x']).to", ("1", "x"))
+
     def test_trial_refuses_an_object_whose_class_has_changed(self):
-        self.run_source("root.settings = __import__('configparser').ConfigParser()")
-        self.assertIn("a ConfigParser of another Python does not work", self.try_change()[1])
+        self.run_source("import traceback\nroot.told = traceback.TracebackException.from_exception("
+                        "ValueError())")
+        self.assertIn("a TracebackException of another Python does not", self.try_change()[1])
 
     def test_trial_refuses_an_object_that_cannot_be_copied(self):
         self.run_source("class Bad:\n def __reduce__(self): return int, ('x',)\nroot.bad = Bad()")

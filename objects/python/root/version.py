@@ -5,6 +5,7 @@ from __future__ import annotations
 import _thread
 import sys
 import threading
+from types import SimpleNamespace
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,11 +26,15 @@ PAIRS = {f"{first}_{second}": (first, second) for first in ("LOAD_FAST", "STORE_
 INLINED = ("<listcomp>.", "<setcomp>.", "<dictcomp>.")
 
 # Attributes that only one version gives the instances of a library's class, with the value for
-# those of the other. `...`: there is none. Compare the `__init__` methods of each new version.
+# those of the other, or its function. `...`: there is none. Compare each new version's `__init__`.
 ATTRIBUTES: dict[str, dict[str, object]] = {
-    "argparse.Action": {"deprecated": False}, "argparse._SubParsersAction": {"_deprecated": ...},
+    "argparse.Action": {"deprecated": False},
+    "argparse._SubParsersAction": {"_deprecated": lambda action: set()},
     "asyncio.queues.Queue": {"_is_shutdown": False}, "queue.Queue": {"is_shutdown": False},
-    "configparser.RawConfigParser": {"_prefixes": ..., "_comment_prefixes": ..., "_comments": ...},
+    "configparser.RawConfigParser": {
+        "_comment_prefixes": ..., "_allow_unnamed_section": False,
+        "_prefixes": lambda parser: SimpleNamespace(full=parser._comment_prefixes,
+                                                    inline=parser._inline_comment_prefixes)},
     "dataclasses._DataclassParams": {"match_args": True, "kw_only": False, "slots": False,
                                      "weakref_slot": False},
     "filecmp.dircmp": {"shallow": True}, "reprlib.Repr": {"indent": None},
@@ -37,7 +42,6 @@ ATTRIBUTES: dict[str, dict[str, object]] = {
     "http.client.HTTPConnection": {"_raw_proxy_headers": None},
     "logging.LogRecord": {"taskName": None}, "logging.LoggerAdapter": {"merge_extra": False},
     "logging.handlers.QueueHandler": {"listener": None},
-    "traceback.FrameSummary": {"_line": ..., "_lines": ...},
     "traceback.TracebackException": {"exc_type": ..., "_exc_type": ...},
     "unittest.result.TestResult": {"collectedDurations": ...}}
 
@@ -138,4 +142,4 @@ def complete(objects: Iterable[object]) -> None:
                 continue
             if value is ...:
                 raise TypeError(f"a {cls.__name__} of another Python does not work in {NAME}")
-            object.__setattr__(obj, name, value)
+            object.__setattr__(obj, name, value(obj) if callable(value) else value)
