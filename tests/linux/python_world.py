@@ -45,7 +45,10 @@ class PythonTest(world.WorldTest):
     MEMORY_MIB = 128
 
     def setUp(self):
-        self.world = PythonWorld(self.MEMORY_MIB, ports=(8001,))
+        self.new_world()
+
+    def new_world(self, **options):
+        self.world = PythonWorld(self.MEMORY_MIB, ports=(8001,), **options)
         self.addCleanup(self.world.stop)
 
     def prints(self, source, expected, how="run", status=0):

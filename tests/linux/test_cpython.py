@@ -41,9 +41,10 @@ def library(root):
 
 def system():
     """The pinned Python, with this machine's tools and shared libraries."""
-    subprocess.run([FETCH, BUILD, "python3.11", "python-tests"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([FETCH, BUILD, "python3.11", "python-tests"], check=True,
+                   stdout=subprocess.DEVNULL)
     root = os.path.join(BUILD, "third-party", "python3.11")
-    files = dict([*library(root), *library(root + "-tests")])
+    files = dict([*library(root), *library(os.path.join(BUILD, "third-party", "python-tests"))])
     files[PYTHON] = root + "/usr/bin/python3.11"
     binaries = [files[PYTHON], *(path for path in files.values() if path.endswith(".so"))]
     loaded = programs(*binaries, "/bin/sh", *("/usr/bin/" + tool for tool in TOOLS))

@@ -19,6 +19,15 @@ def files_of(*paths):
             if file.is_file()]
 
 
+def expected_of(case):
+    """With the rows of tables that differ in this version of Python."""
+    rows = CASES / f"tables/python{world.PYTHON}.rows"
+    lines = rows.read_text().splitlines(True) if rows.exists() else []
+    own = {line.partition(" => ")[0]: line for line in lines}
+    return "".join(own.get(line.partition(" => ")[0], line)
+                   for line in case.with_suffix(".expected").read_text().splitlines(True))
+
+
 class Cases(PythonTest):
     MEMORY_MIB = 192
     maxDiff = None
@@ -29,7 +38,7 @@ class Cases(PythonTest):
         for case in cases:
             with self.subTest(case.name):
                 self.assertEqual(ending_of(self.world.start_file(f"/cases/{case.stem}.py"), b"o"),
-                                 (case.with_suffix(".expected").read_text(), 0))
+                                 (expected_of(case), 0))
 
     def check_programs(self, directory, least):
         programs = sorted(directory.glob("*.py"))
@@ -49,6 +58,7 @@ class Cases(PythonTest):
         self.check(tables, 6)
 
     def test_programs_with_debians_libraries(self):
+        self.new_world(python="3.11")  # they are Debian 12's
         self.world.put({str(file): file for file in files_of(*map(DEBIAN.joinpath, LIBRARIES))})
         zones = map(Path("/usr/share/zoneinfo").joinpath, ZONES)
         self.world.put({str(file): file for file in files_of(*zones)})

@@ -8,7 +8,9 @@ import textwrap
 from python_world import PythonTest
 
 NULL = "import ctypes; ctypes.string_at(0)"
-OVERFLOW = "import json, sys; sys.setrecursionlimit(10**8); json.loads('[' * 10**6)"
+OVERFLOW = ("import itertools; parts = []; parts += [itertools.chain.from_iterable(parts)]; "
+            "next(parts[0])")
+ALLOCATING_OVERFLOW = "import json, sys; sys.setrecursionlimit(10**8); json.loads('[' * 10**6)"
 TRUNCATED = ("import mmap; file = open('/tmp/m', 'w+b'); file.truncate(8192); "
              "view = mmap.mmap(file.fileno(), 8192); file.truncate(0); view[5000]")
 CRASHES = ((NULL, signal.SIGSEGV), (OVERFLOW, signal.SIGSEGV), (TRUNCATED, signal.SIGBUS),
@@ -96,7 +98,7 @@ class Crashes(PythonTest):
     def test_an_overflow_is_contained_wherever_it_strikes(self):
         """With a collection at each step it would otherwise strike inside one."""
         self.crash(f"import gc, threading; gc.set_threshold(1); threading.stack_size(1 << 18)\n"
-                   f"threading.Thread(target=exec, args=[{OVERFLOW!r}, {{}}]).start()\n"
+                   f"threading.Thread(target=exec, args=[{ALLOCATING_OVERFLOW!r}, {{}}]).start()\n"
                    "threading.Event().wait()")
 
     def test_a_child_process_dies_as_usual(self):

@@ -69,6 +69,7 @@ class NoticeTest(ControlTest):
         self.assertEqual(set(self.notices()), {"main task runs scan"})
 
     def test_session_that_ends_takes_its_notices_along(self):
+        self.new_world(memory_mib=192)  # else one notice would say that it is full
         for name in ("one", "two", "three"):
             many = "".join(
                 f"@control.task(60000)\ndef t{number}(t): pass\n" for number in range(15)

@@ -2,7 +2,7 @@
 import unittest
 
 from sets import slow
-from world import WorldTest, parse_exec
+from world import PYTHON, WorldTest, parse_exec
 
 
 class FairnessTest(WorldTest):
@@ -27,7 +27,10 @@ class FairnessTest(WorldTest):
         self.assert_fair("min(filter(None, range(10**15)))", "greedy3")
 
     def test_c_loops_over_digits_are_fair(self):
-        for number, source in enumerate(("x = 3\nx ** 2**40", "pow(3, 1 << 100000, (1 << 100000) - 1)", "x = 1 << 8000000\nx // ((1 << 4000000) - 1)")):
+        sources = ["x = 3\nx ** 2**40", "pow(3, 1 << 100000, (1 << 100000) - 1)"]
+        if PYTHON == "3.11":  # later ones divide that quickly, and in Python
+            sources.append("x = 1 << 8000000\nx // ((1 << 4000000) - 1)")
+        for number, source in enumerate(sources):
             self.assert_fair(source, f"digits{number}")
 
     def test_constant_that_is_folded_for_ever_is_fair(self):

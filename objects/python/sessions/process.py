@@ -14,6 +14,7 @@ import os
 import sys
 import threading
 import time
+import warnings
 
 import _world
 
@@ -241,6 +242,8 @@ def put_in_place(module: object, name: str, ours: Callable[..., Any]) -> None:
 def install() -> None:
     _world.install(handle)
     imports.after_import["socket"] = part_sockets
+    # The other threads are not the program's, and the hooks here deal with them.
+    warnings.filterwarnings("ignore", "This process .* is multi-threaded", DeprecationWarning)
     os.register_at_fork(before=lambda: call_fork_hooks("before"), after_in_child=begin_child,
                         after_in_parent=lambda: call_fork_hooks("after_in_parent"))
     ours: dict[object, dict[str, Callable[..., Any]]] = {
