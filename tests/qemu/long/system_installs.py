@@ -1,7 +1,7 @@
-"""apt, pip and npm in a world of `--system debian`, from repositories on this machine's loopback.
+"""apt, pip and npm in a world of `--system debian12`, from repositories on this machine's loopback.
 
 It takes minutes, so `make test-long` runs it. Python and Node are this machine's own, as Debian's
-npm alone is 400 packages. EIDOLON_DEBIAN: a tar that `--system debian` has made before."""
+npm alone is 400 packages. EIDOLON_DEBIAN: a tar that `--system debian12` has made before."""
 
 import functools
 import glob
@@ -93,7 +93,7 @@ class Installs(TestCase):
         debian = os.environ.get("EIDOLON_DEBIAN")
         if debian is None:
             unborn = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}
-            debian = os.path.join(self.create("debian", environment=unborn).directory, "system.tar")
+            debian = os.path.join(self.create("debian12", environment=unborn).directory, "system.tar")
         path = shutil.copy(debian, self.folder())
         files = {**system_files.python("ssl", "pyexpat", "bz2", "lzma", "ctypes", "uuid"),
                  **system_files.programs("/usr/bin/node")}
