@@ -216,6 +216,7 @@ static void *run_thread(void *argument)
     } else {
         release_stack();
         recover();
+        (void)pthread_detach(pthread_self()); /* CPython will not join it */
     }
     base = NULL;
     return NULL;

@@ -9,9 +9,10 @@ PROGRAMS = os.path.join(world.BUILD, "tests", "linux")
 
 
 class LinuxWorld(world.World):
-    def __init__(self, files, ports=(), memory_mib=512, keys=None, carriers=0, image="linux.elf"):
+    def __init__(self, files, ports=(), memory_mib=512, keys=None, carriers=0, image="linux.elf",
+                 python=world.PYTHON):
         super().__init__(ports=ports, memory_mib=memory_mib, keys=keys, image=image,
-                         carriers=carriers)
+                         carriers=carriers, python=python)
         if files is not None:  # else it has no system yet
             self.bring(archive(files))
 
