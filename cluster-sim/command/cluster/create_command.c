@@ -174,6 +174,7 @@ static enum outcome create_command(const struct arguments *arguments)
     TRY(cores_parse(arguments, &cores_option, &options.cores));
     TRY(create_take_place(arguments, &options));
     TRY(check_hosts(arguments, &options));
+    TRY(options.hosts.count == 0 ? accel_require(options.accel) : OUTCOME_OK);
     if (options.system != NULL) {
         TRY(rootfs_prepare(arguments, &options));
     }

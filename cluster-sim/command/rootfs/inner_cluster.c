@@ -13,7 +13,9 @@
 #include "cluster-sim/command/base/limits.h"
 #include "cluster-sim/command/base/own_files.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/state/accel.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
 
 /* Until the command has ended. An interrupt that this process holds back is passed on to it. */
@@ -53,6 +55,10 @@ enum outcome inner_cluster_run(const struct cluster *cluster, const char *verb,
     }
     if (interrupt_waits()) { /* the child got the signal too */
         return outcome_fail(OUTCOME_FAILED, "interrupted");
+    }
+    if (strcmp(verb, "start") == 0 && placement_local_accel(cluster) == ACCEL_KVM) {
+        progress("a temporary node does not start with --accel kvm; `--accel auto` tests KVM, and "
+                 "says why it fails");
     }
     file_last_line(INNER_CLUSTER_LOG, line, sizeof line);
     return outcome_fail(OUTCOME_FAILED, "%s %s/%s failed: %s", verb, cluster->shown, directory,

@@ -156,16 +156,20 @@ static const char *why_no_device(void)
     return text;
 }
 
+static const char *why_absent(void)
+{
+    return has_virtualization()
+               ? why_no_device()
+               : "the processor reports neither VMX nor SVM; for KVM enable virtualization in the "
+                 "firmware, or nested virtualization if this is a virtual machine";
+}
+
 static const char *why_not_offered(void)
 {
     static char text[REASON_BYTES];
-    if (!has_virtualization()) {
-        return "the processor reports neither VMX nor SVM; for KVM enable virtualization in the "
-               "firmware, or nested virtualization if this is a virtual machine";
-    }
     const char *unsafe = why_unsafe();
-    if (unsafe == NULL) {
-        return why_no_device();
+    if (unsafe == NULL || !has_virtualization()) {
+        return why_absent();
     }
     (void)snprintf(text, sizeof text,
                    "%s; to accept that, create it with --accel kvm, or put `accel kvm` into "
@@ -276,6 +280,15 @@ const char *accel_objection(const struct cluster *cluster)
 {
     const char *reason = why_unsafe();
     return reason != NULL ? reason : why_insufficient(cluster);
+}
+
+enum outcome accel_require(unsigned accel)
+{
+    const char *reason = accel == ACCEL_KVM ? why_absent() : NULL;
+    return reason == NULL
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "--accel kvm cannot work here: %s; or omit --accel",
+                              reason);
 }
 
 void accel_explain(unsigned accel)

@@ -42,6 +42,9 @@ const char *accel_processor(const struct cluster *cluster);
 /* Why this machine's processor is unsafe or insufficient for `cluster` under KVM; or NULL. */
 const char *accel_objection(const struct cluster *cluster);
 
+/* FAILED: `accel` is ACCEL_KVM, which this machine lacks; reported. */
+MUST_CHECK enum outcome accel_require(unsigned accel);
+
 /* For a new cluster or node: print why ACCEL_AUTO finds no KVM here, or why ACCEL_KVM is unsafe. */
 void accel_explain(unsigned accel);
 

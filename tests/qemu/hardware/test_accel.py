@@ -7,7 +7,7 @@ import subprocess
 
 import fakes
 import lab
-from lab import OK
+from lab import FAILED, OK
 from privileges import needs_root
 from sets import release
 
@@ -65,8 +65,8 @@ class Accel(lab.TestCase):
     def set_flags(self, flags):
         self.write("cpuinfo", f"processor\t: 0\nflags\t\t: {flags}\nbugs\t\t:\n")
 
-    def command(self, *words):
-        """It must succeed and print nothing for scripts; returns its standard error."""
+    def command(self, *words, status=OK):
+        """It must end so, and print nothing for scripts; returns its standard error."""
         result = subprocess.run(
             ["unshare", "-m", "sh", "-c", ON_MACHINE, "sh", self.place, *self.prefix, lab.EIDOLON,
              *words],
@@ -74,7 +74,7 @@ class Accel(lab.TestCase):
             capture_output=True,
             text=True,
         )
-        self.assertExit(result, OK)
+        self.assertExit(result, status)
         self.assertEqual(result.stdout, "")
         return result.stderr
 
@@ -105,6 +105,15 @@ class Accel(lab.TestCase):
         self.create("--accel", "kvm")
         self.start("kvm")
         self.assertEqual(self.read("probes"), "")
+
+    def test_kvm_that_is_asked_for_and_absent_is_refused_with_the_cause(self):
+        create = "create", self.directory, "--accel", "kvm"
+        os.unlink(os.path.join(self.place, "dev", "kvm"))
+        self.assertIn("there is no /dev/kvm", self.command(*create, status=FAILED))
+        self.write("dev/kvm", "")
+        self.set_flags(FLAGS)
+        self.assertIn("neither VMX nor SVM", self.command(*create, status=FAILED))
+        self.assertFalse(os.path.exists(self.directory))
 
     def test_processor_without_virtualization_is_not_probed(self):
         self.set_flags(f"{FLAGS} svm_lock")
