@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { EXEC_INPUT_HEAD_BYTES = 16, EXEC_INPUT_BYTES_MAX = 16384 };
+enum { EXEC_INPUT_HEAD_BYTES = 16, EXEC_INPUT_BYTES_MAX = 65536 };
 
 /* Initialize with zeros. */
 struct exec_input {

@@ -118,6 +118,8 @@ static void take_input(struct connection *connection, struct request *request)
         taken = bytes == 0 ? 0 : run_type(request->run, input, bytes);
         connection_take(connection, taken);
         request->input_bytes -= taken;
+        if (taken == sizeof input)
+            connection_widen(connection);
     }
 }
 

@@ -10,8 +10,10 @@
 #define PORT_RUNS_STATIC 160u             /* further ones are on the heap */
 #define PORT_WORDS_MAX 4096u              /* arguments and variables of a program */
 #define PORT_PIECE_BYTES 4096u            /* output per frame */
-/* Input requested at a time. It fits an empty pipe, so a signal never queues behind input. */
-#define PORT_INPUT_BYTES 16384u
+/* Input requested at a time, for a pipe and for a terminal. Each request costs a commit. Only what
+ * fits is requested, so a signal never queues behind input. */
+#define PORT_INPUT_BYTES 65536u
+#define PORT_TYPED_BYTES 16384u
 
 /* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */
 #define LOGIN_HANG_UP_MS 2000
@@ -22,7 +24,6 @@
 #define PORT_USER_NAME_BYTES_MAX SSH_LOGIN_BYTES_MAX /* useradd allows 32 */
 #define PORT_USER_PATH_BYTES_MAX 255u                /* a home directory or a shell */
 
-static_assert(PORT_INPUT_BYTES <= 65536, "an empty pipe takes it whole");
 static_assert(LOGIN_HANG_UP_MS + VIEWER_STALL_MS < SESSION_END_MS, "a session ends in time");
 
 #endif

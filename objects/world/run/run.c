@@ -318,9 +318,13 @@ static bool hand_on(struct run *run, struct pipe *pipe, bool errors)
 
 static void ask_for_input(struct run *run)
 {
-    if (run->terminal != NULL ? terminal_room(run->terminal) >= PORT_INPUT_BYTES
-                              : run->ends[0] != NULL && pipe_is_wanted(pipe_of(run->ends[0])))
-        run->handler->ask(run->client, PORT_INPUT_BYTES);
+    if (run->terminal != NULL) {
+        if (run_room(run) >= PORT_TYPED_BYTES)
+            run->handler->ask(run->client, PORT_TYPED_BYTES);
+    } else if (run->ends[0] != NULL && pipe_is_wanted(pipe_of(run->ends[0]))) {
+        const size_t room = run_room(run);
+        run->handler->ask(run->client, room < PORT_INPUT_BYTES ? room : PORT_INPUT_BYTES);
+    }
 }
 
 static void bring_on(struct run *run)
