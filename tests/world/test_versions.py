@@ -9,6 +9,7 @@ from sets import slow
 from test_moves import BROKEN, KINDS, MAKE, SCRIPT, SESSION, SHOP, TRIAL, MovingTest
 
 OLD, NEW = "3.11", "3.13"
+DEBIAN = "/usr/lib/python3/dist-packages"
 LAST_WITHOUT_SOURCES = "8bf6391"
 
 # Each one sets `it`, a function that returns 7.
@@ -204,11 +205,15 @@ class VersionsTest(MovingTest):
         self.assertIn("root.chain is not restored: RecursionError", self.move(python=NEW))
 
     def test_source_is_freed_with_its_code(self):
-        self.run_source("import sys, _world\nexec('def f(): return lambda: 1')\n"
-                        "text, inner = _world.source_of(f.__code__), f()\ndel f")
-        self.check("sys.getrefcount(text), text", (3, "def f(): return lambda: 1"))
-        self.run_source("del inner")
-        self.check("sys.getrefcount(text)", 2)
+        text = "lambda: lambda: 1"
+        for python in OLD, NEW:
+            self.new_world(python=python)
+            for made in f"eval({text!r})", f"eval(compile({text!r}, 'a', 'eval'))":
+                self.run_source(f"import sys, _world\ninner = {made}()\n"
+                                "text = _world.source_of(inner.__code__)")
+                self.check("sys.getrefcount(text), text", (3, text))
+                self.run_source("del inner")
+                self.check("sys.getrefcount(text)", 2)
 
     def test_code_without_source_is_named_and_refused_until_its_class_is_defined_again(self):
         self.run_source(WITHOUT_SOURCE)
@@ -224,6 +229,22 @@ class VersionsTest(MovingTest):
         self.assertEqual(self.try_change()[1], "")
         self.assert_complete(self.move(python=NEW))
         self.check("root.forest[0].size()", 2)
+
+    def test_objects_of_a_debian_package_move_after_the_system_has_got_the_new_version(self):
+        def upgrade_system():
+            self.write({"money.py": "class Euros:\n def show(self): return f'{self.count} EUR'"},
+                       DEBIAN)
+            self.run_source("assert not os.system('ln -sf python3.13 /usr/bin/python3')", "files")
+
+        self.write({"money.py": "class Euros:\n def show(self): return self.count"}, DEBIAN)
+        self.run_source("import money\nroot.price = money.Euros(); root.price.count = 7")
+        upgrade_system()
+        self.assertEqual(self.try_change(upgrade_system)[1], "")
+        self.source = self.world
+        self.new_world(python=NEW)
+        upgrade_system()
+        self.assert_complete(self.move(self.world))
+        self.assertEqual(self.world.value("print(root.price.show())"), "7 EUR")
 
     def test_trial_refuses_to_lose_a_module_or_a_package(self):
         packages = "/usr/local/lib/python%s/dist-packages"

@@ -14,6 +14,8 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
+import _world
+
 from _sessions import classes, contents, heap, modules, statements, update, version
 from _sessions.heap import MISSING, Private
 
@@ -59,8 +61,8 @@ def forwarder(variables: tuple[str, ...]) -> types.CodeType:
     """Code for a function with this closure. It is compiled, so that it has a source."""
     names: dict[str, Any] = {}
     listed = ", ".join(variables)
-    exec(compile(FORWARDER.format(listed, f"nonlocal {listed}" if listed else ""), "<forwarder>",
-                 "exec"), names)
+    text = FORWARDER.format(listed, f"nonlocal {listed}" if listed else "")
+    exec(_world.keep_source(compile(text, __file__ + ":forwarder", "exec"), text), names)
     return names["enclose"](*variables).__code__  # type: ignore[no-any-return]
 
 

@@ -255,6 +255,16 @@ def modules_in_use(entries: list[Entry]) -> dict[int, Any]:
             if type(value) is type(sys) and value.__name__ != "__main__"}
 
 
+def see_used_packages() -> None:
+    """An upgrade of the system hides its packages from this version, whose objects use them."""
+    site = sessions_package.imports.shared.get("sitecustomize")
+    programs = list(arrival.modules.all_programs) if arrival else []
+    if any(site.DEBIAN in one.call(lambda: sys.path) for one in programs) and (
+            site.DEBIAN not in sys.path):
+        site.INSTALLED += (site.DEBIAN,)
+        sys.path.append(site.DEBIAN)
+
+
 def free_bytes() -> int:
     total, used = eidolon.memory()[:2]
     return int(total - used)
@@ -271,6 +281,7 @@ class Export:
         """`locate` gives the persistent ID of a Directory, or None if that goes by value.
         `takes_all`: also the applications and alarms that no entry leads to."""
         values.tokens.clear()
+        see_used_packages()
         self.entries, self.sessions, self.locate = entries, sessions, locate
         self.permissions, self.takes_all = permissions, takes_all
         self.modules = modules_in_use(entries)

@@ -128,6 +128,7 @@ def needed_modules(export: Export) -> dict[str, str]:
     """Those of the standard library that no pickle may name, each with who needs it."""
     found = {value.__name__: title_of(place, name) for place, name, value in export.entries
              if type(value) is type(sys) and values.is_library(value.__name__)}
+    gc.collect()
     codes = list({one.__code__ for one in users_functions()})
     for code in codes:  # which grow
         codes += [one for one in code.co_consts if isinstance(one, types.CodeType)]
