@@ -17,7 +17,8 @@ from waiting import wait_until
 DEADLINE_S = float(os.environ.get("WEB_TEST_DEADLINE_S", "60"))
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # how WebDriver names elements
 KEYS = {"Enter": "\ue007", "Escape": "\ue00c", "Delete": "\ue017", "F2": "\ue032", "Left": "\ue012",
-        "Up": "\ue013", "Right": "\ue014", "Down": "\ue015", "Control": "\ue009", "Alt": "\ue00a"}
+        "Up": "\ue013", "Right": "\ue014", "Down": "\ue015", "Control": "\ue009", "Alt": "\ue00a",
+        "End": "\ue010", "Home": "\ue011"}
 # In containers there is often neither a sandbox nor much of /dev/shm; the pages are our own.
 FLAGS = ["--no-sandbox", "--disable-dev-shm-usage", "--headless=new", "--disable-gpu",
          "--disable-quic", "--no-first-run", "--disable-sync", "--disable-background-networking",

@@ -3,6 +3,8 @@
 VIEW = "document.querySelector('.cm-content')?.cmView.view"
 TEXT = VIEW + "?.state.doc.toString()"
 LENGTH = VIEW + "?.state.doc.length"
+CURSOR_IS_SHOWN = ("(({viewport: {from, to}, state: {selection: {main: {head}}}}) => "
+                   f"from <= head && head <= to)({VIEW})")
 # Whether the browser would ask before it leaves the page.
 ASKS = "!window.dispatchEvent(new Event('beforeunload', {cancelable: true}))"
 

@@ -4,7 +4,7 @@ import json
 import os
 import tempfile
 
-from editing import ASKS, LENGTH, TEXT, paste, put_cursor
+from editing import ASKS, CURSOR_IS_SHOWN, LENGTH, TEXT, paste, put_cursor
 from stand_in import Directory, File
 from test_page import PageTest, setUpModule, tearDownModule  # noqa: F401
 
@@ -54,10 +54,15 @@ class TextsTest(EditorTest):
         self.root.book = LONG
         page, other = self.open_text(pages=2)
         sent = self.sent_bytes()
-        for place, words in ((None, "The end."), (0, "Once. ")):
-            put_cursor(page, place)
+        page.click(".cm-scroller")
+        for key, words in ("End", "The end."), ("Home", "Once. "):
+            page.type("Control+" + key)
+            page.wait(CURSOR_IS_SHOWN)
             page.type(words)
         expected = "Once. " + LONG + "The end."
+        self.assertEqual(page.js(f"const text = {TEXT}; return text.slice(0, 40) + text.slice(-40)"),
+                         expected[:40] + expected[-40:])
+        page.find(".state", "Saved")
         self.until(lambda: self.root.book == expected, "both changes")
         other.wait(LENGTH + " === arguments[0]", len(expected))
         self.assertLess(sum(sent), 10000)
