@@ -3,7 +3,8 @@
 #ifndef EIDOLON_OBJECT_UPGRADE_H
 #define EIDOLON_OBJECT_UPGRADE_H
 
-/* Take a crash point, then end the interpreter. Without a crash point it continues. */
+/* Take a crash point, then end the interpreter. Without a crash point it continues. In a temporary
+ * copy of the world, all interpreters just end. */
 #define OBJECT_UPGRADE_BEGIN "python-stop"
 /* Succeeds if it has ended for an upgrade that is not finished. */
 #define OBJECT_UPGRADE_QUERY "python-stopped"

@@ -172,7 +172,8 @@ void installation_note_arrival(void)
 const char *installation_program(char path[INSTALLATION_PATH_BYTES])
 {
     const struct process *process = processes_next(NULL);
-    while (process != NULL && (!process->is_builtin || retired(process_view(process)) == NULL))
+    while (process != NULL &&
+           (!process->is_builtin || process->ending || retired(process_view(process)) == NULL))
         process = processes_next(process);
     return process == NULL ? PYTHON_PROGRAM : path_of(process_view(process), "/bin/python3", path);
 }

@@ -333,9 +333,22 @@ void loss_note_restored(uint64_t number)
 
 /* --- A planned end ---------------------------------------------------------------------------- */
 
+static void end_in_copy(void)
+{
+    LOSS->is_unused = true;
+    for (struct process *one = processes_next(NULL); one != NULL; one = processes_next(one)) {
+        if (one->is_builtin)
+            process_end(one, SIGKILL);
+    }
+}
+
 const char *loss_begin_upgrade(void)
 {
     struct process *process = jobs_shared_process();
+    if (abi_info()->history == ABI_HISTORY_STILL) {
+        end_in_copy();
+        return NULL;
+    }
     if (LOSS->lost_ms != 0 || process == NULL || process->ending || LOSS->is_unused)
         return "the world's Python has just ended by itself";
     if (plants_count() > 0)

@@ -23,9 +23,13 @@ root.typed = Typed()
 ALARMS = "sorted(one.when for one in __import__('eidolon').alarms(root.hotel))"
 
 
+def value(cluster, expression):
+    return json.loads(cluster.execute(f"print(__import__('json').dumps({expression}))"))
+
+
 def versions(cluster):
     """Of the sessions, of a new process, and by `status`."""
-    return [cluster.evaluate(MINOR), int(shell(cluster, f'python3 -c "print({MINOR})"')),
+    return [value(cluster, MINOR), int(shell(cluster, f'python3 -c "print({MINOR})"')),
             cluster.world()["python_minor"]]
 
 
@@ -66,7 +70,7 @@ class Move(lab.TestCase):
         shell(cluster, "echo 13.1 >/etc/debian_version; echo mine >/usr/lib/eidolon/python/lib/own")
         self.assertEqual(versions(cluster), [11] * 3)
         cluster.command("object", "upgrade", "--yes", timeout_s=600)
-        self.assertEqual((versions(cluster), cluster.evaluate("root.typed.add(1)")), ([13] * 3, 2))
+        self.assertEqual((versions(cluster), value(cluster, "root.typed.add(1)")), ([13] * 3, 2))
         self.assertEqual(shell(cluster, "cd /usr/lib/eidolon; cat python/lib/own; "
                                         "find . -name '*3.11*' -o -name '*311*'"), "mine\n")
         assert_current(self, cluster)
@@ -82,7 +86,17 @@ class Move(lab.TestCase):
         self.assertExit(refused, FAILED, "nothing was changed", "--python 3.11")
         self.assertIn("root.bad", refused.stdout)
         self.assertEqual((versions(cluster), len(cluster.moments())), ([11] * 3, points))
-        self.assertEqual(cluster.evaluate("type(root.bad).__name__"), "Bad")
+        self.assertEqual(value(cluster, "type(root.bad).__name__"), "Bad")
+
+    @release
+    def test_what_only_the_new_version_can_tell_stops_the_move(self):
+        cluster = self.cluster(nodes=1, system="small", python="3.11", world_memory=192)
+        cluster.execute("def parse():\n import cgi\nroot.parse = parse")
+        cluster.execute(LOOP, session="loop")
+        refused = cluster.try_command("object", "upgrade", "--dry-run", timeout_s=600)
+        self.assertExit(refused, FAILED, "nothing was changed")
+        self.assertRegex(refused.stdout, "(?s)session loop will end.*no module cgi")
+        self.assertEqual(versions(cluster), [11] * 3)
 
     @release
     def test_fixes_need_room_and_no_other_event_changes_the_version(self):
@@ -96,7 +110,7 @@ class Move(lab.TestCase):
         self.assertIn("new Python processes have", cluster.command("upgrade"))
         self.assertIn("object upgrade", cluster.command("status"))
         cluster.command("world", "reboot", "--cold", timeout_s=600)
-        self.assertEqual((versions(cluster), cluster.evaluate("root.typed.add(1)")), ([11] * 3, 2))
+        self.assertEqual((versions(cluster), value(cluster, "root.typed.add(1)")), ([11] * 3, 2))
         self.assertFalse(cluster.world()["python_lacks_fixes"])
 
 
@@ -118,14 +132,14 @@ class Released(test_booking.Case):
         cluster.command("upgrade", timeout_s=600)
         self.assertEqual(([reserve(1), reserve(2)], versions(cluster)), ([1, 2], [11] * 3))
         cluster.execute("root.valve['open'] = False", session="loop")
-        wait_until(lambda: cluster.evaluate("root.valve['open']"), "the loop still scans")
+        wait_until(lambda: value(cluster, "root.valve['open']"), "the loop still scans")
         self.assertIn("object upgrade", cluster.command("status"))
-        alarms = cluster.evaluate(ALARMS)
+        alarms = value(cluster, ALARMS)
         self.assertEqual(len(alarms), 2)
         cluster.command("object", "upgrade", "--yes", timeout_s=600)
-        self.assertEqual((versions(cluster), cluster.evaluate(ALARMS)), ([13] * 3, alarms))
-        self.assertEqual((reserve(3), cluster.evaluate("root.valve")), (3, {"open": True}))
+        self.assertEqual((versions(cluster), value(cluster, ALARMS)), ([13] * 3, alarms))
+        self.assertEqual((reserve(3), value(cluster, "root.valve")), (3, {"open": True}))
         self.assertEqual(json.loads(cluster.command("call", "/hotel", "confirm", 1))["number"], 1)
         cluster.execute(LOOP, session="loop")
-        wait_until(lambda: cluster.evaluate("root.valve['open']"), "the loop scans again")
+        wait_until(lambda: value(cluster, "root.valve['open']"), "the loop scans again")
         assert_current(self, cluster)

@@ -173,7 +173,7 @@ class Contents:
             self.assert_holds(heir, [*NOTES, "restored"], step=16)
             heir.command("destroy")
         if self.RELEASE.version >= EXPORTS:
-            other = self.cluster(1, system="small")
+            other = self.cluster(1, system="small", python="3.11")  # its class has no source
             other.execute("root.account = None")
             other.command("object", "import", f"{self.place}/account.objects", "/imported")
             self.assertEqual(json.loads(other.execute(READ_IMPORTED)), [*NOTES, "imported"])

@@ -195,7 +195,8 @@ enum outcome script_collect(struct script *script, const char *format, ...)
     struct exec_request request = request_for(script, &script->copy.cluster);
     request.output = script->lines;
     request.output_bytes_max = file_free_bytes(".") / 2 + 1; /* nodes may need the rest */
-    if (fseeko(script->lines, 0, SEEK_SET) != 0 || ftruncate(fileno(script->lines), 0) != 0) {
+    if (fseeko(script->lines, 0, script->appends ? SEEK_END : SEEK_SET) != 0 ||
+        ftruncate(fileno(script->lines), ftello(script->lines)) != 0) {
         return script_fail(script, strerror(errno));
     }
     const enum outcome outcome = exec_send(&request);

@@ -24,6 +24,7 @@ struct script {
     const char *session;        /* in both worlds */
     struct restore_point point; /* number 0: the present */
     bool shows_notes;           /* script_run shows the lines of the kind `-` */
+    bool appends;               /* script_collect keeps the earlier lines */
 
     struct copy copy;
     char *answer;     /* all but the last line of what script_run has printed, */

@@ -107,16 +107,40 @@ static enum outcome check_release(const struct cluster *cluster)
     return OUTCOME_OK;
 }
 
+/* Only the new version knows what it can load. */
+static enum outcome try_in_new_version(struct upgrade *upgrade)
+{
+    struct script *trial = &upgrade->trial;
+    const struct cluster *copy = &trial->copy.cluster;
+    char path[PATH_MAX];
+    TRY(own_file_find(python_archive(upgrade->files.minor), path));
+    struct tar_writer tar = tar_begin(tmpfile());
+    tar_add_members(&tar, path, "", "");
+    TRY(tar_send(&tar, copy, WHAT, path));
+    TRY(request(copy, "set " OBJECT_UPGRADE_BEGIN "\n", BEGIN_MS));
+    TRY(script_run(trial, copy, "%s", script_restore));
+    trial->appends = true;
+    return script_collect(trial, "%s\nfinish_trial()", script_trial);
+}
+
 static enum outcome try_in_copy(void *context)
 {
     struct upgrade *upgrade = context;
     struct script *trial = &upgrade->trial;
     int count = 0;
+    bool goes_on = upgrade->files.minor != upgrade->before.python_minor;
+    trial->appends = false;
     TRY(script_collect(trial, "%s\ntry_upgrade(%" PRIu32 ")", script_trial, upgrade->files.magic));
     for (const char *line; (line = script_next_line(trial, 'm')) != NULL;) {
         count = sscanf(line, "%7u %7u", &upgrade->old_mib, &upgrade->new_mib);
     }
-    return count == 2 ? OUTCOME_OK : script_fail(trial, "the world sent an invalid answer");
+    if (count != 2) {
+        return script_fail(trial, "the world sent an invalid answer");
+    }
+    while (script_next_line(trial, 'r') != NULL) {
+        goes_on = false;
+    }
+    return goes_on ? try_in_new_version(upgrade) : OUTCOME_OK;
 }
 
 static int64_t mib_of(uint64_t bytes)
