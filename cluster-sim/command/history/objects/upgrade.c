@@ -42,6 +42,7 @@ enum {
     BEGIN_MS = 20000, /* for control processes to exit: more than PYTHON_PLANT_END_MS */
     STOP_MS = 300000, /* more than PYTHON_CRASH_POINT_WAIT_MS */
     RESIZE_STEP_MIB = 16,
+    PLANT_MIB = 7, /* the least that the end of a control loop's own interpreter frees */
 };
 
 static const struct command_option dry_run_option = {
@@ -170,7 +171,10 @@ static enum outcome check_room(const struct upgrade *upgrade)
     struct system_look look;
     TRY(system_ask(cluster, WHAT, &look));
     const int64_t reserve = sizes_python_reserve_mib(cluster);
-    const int64_t programs = (int64_t)upgrade->new_mib - upgrade->old_mib + reserve;
+    int64_t programs = (int64_t)upgrade->new_mib - upgrade->old_mib + reserve;
+    for (unsigned at = 0; at < look.count; at++) {
+        programs -= strcmp(look.programs[at].name, "plant") == 0 ? PLANT_MIB : 0;
+    }
     const int64_t freed = files->is_current ? 0 : mib_of(look.python_bytes);
     const int64_t promised = mib_of(sizes_promised_bytes(cluster, look.programs_bytes));
     const int64_t kept = promised > 0 ? promised + reserve : programs;
