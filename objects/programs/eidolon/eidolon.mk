@@ -1,4 +1,4 @@
-# build/musl/eidolon-rpc: the command `eidolon` inside a world. It ships in build/python.tar.
+# build/musl/eidolon-rpc: the command `eidolon` inside a world. It ships with its Python.
 
 world_command := $(build)/musl/eidolon-rpc
 $(world_command): $(call objects_of,musl,$(sort $(wildcard objects/programs/eidolon/*.c))) \
