@@ -16,7 +16,6 @@ from scenario import covers
 from sets import release
 
 MANIFEST = "/usr/lib/eidolon/python/manifest"
-PYTHON_TAR = os.path.join(os.path.dirname(EIDOLON), "python3.13.tar")
 SHOP = """
 import os, socket, sqlite3, struct
 class Account:
@@ -77,13 +76,13 @@ def begin(test, *words):
     return test.enterContext(Process([EIDOLON, *words], stdin=subprocess.DEVNULL))
 
 
-def assert_current(test, cluster):
-    with tarfile.open(PYTHON_TAR) as archive:
+def assert_current(test, cluster, python="3.13"):
+    with tarfile.open(os.path.join(os.path.dirname(EIDOLON), f"python{python}.tar")) as archive:
         sums = "".join(f"{hashlib.md5(archive.extractfile(one).read()).hexdigest()}  /{one.name}\n"
                        for one in archive if one.isfile() and "lib/eidolon/" in one.name)
     cluster.command("shell", "--", "md5sum", "-c", stdin=sums)
     test.assertExit(cluster.try_command("status"), OK)
-    test.assertIn("nothing was changed", cluster.command("object", "upgrade"))
+    test.assertIn("nothing was changed", cluster.command("object", "upgrade", "--python", python))
 
 
 class Case(TestCase):
@@ -225,7 +224,7 @@ class EarlierWorlds(TestCase):
         program = begin(self, "shell", cluster.directory, "--", "sh", "-c",
                         "mkfifo /tmp/pipe; echo ready; cat /tmp/pipe")
         wait_for(program, lambda: "ready" in program.output(), "it runs")
-        listed = cluster.command("object", "upgrade", "--yes", timeout_s=600)
+        listed = cluster.command("object", "upgrade", "--yes", "--python", "3.11", timeout_s=600)
         self.assertIn("session loop will end", listed)
         cluster.execute("shop = root.shop" + IS_SHOP + "assert type(mine) is Account\n"
                         "assert [name for name in root if 'valve' in name] == ['valve']\n"
@@ -235,7 +234,7 @@ class EarlierWorlds(TestCase):
         self.assertEqual((modes, shell(cluster, f"cat {own}")), ("600\n660\n1777\n", "mine\n"))
         shell(cluster, "echo continued > /tmp/pipe")
         wait_until(lambda: "continued" in program.output(), "the program continues")
-        assert_current(self, cluster)
+        assert_current(self, cluster, "3.11")
         self.assertNotIn("object upgrade", cluster.command("upgrade"))
 
     @earlier_releases.needs("99abcde")

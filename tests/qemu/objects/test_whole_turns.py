@@ -98,7 +98,9 @@ class EarlierApplication(Case):
         cluster.old.command("exec", TANKS + "root.hotel.hold_s = 86400.0")
         reserve(cluster.old, 1)
         cluster.command("upgrade", timeout_s=600)
-        cluster.command("object", "upgrade", "--yes", timeout_s=600)
+        self.assertExit(cluster.try_command("object", "upgrade", "--yes", timeout_s=600), FAILED,
+                        "--python 3.11")  # that release kept no source of Tanks
+        cluster.command("object", "upgrade", "--yes", "--python", "3.11", timeout_s=600)
         self.assert_whole(cluster)
         shutil.copy(examples / "booking" / "hotel.py", project)
         shutil.copy(examples / "booking-2" / "rooms.py", project)

@@ -115,6 +115,7 @@ static enum outcome try_in_new_version(struct upgrade *upgrade)
     const struct cluster *copy = &trial->copy.cluster;
     char path[PATH_MAX];
     TRY(own_file_find(python_archive(upgrade->files.minor), path));
+    progress("loading the objects into Python 3.%u there", upgrade->files.minor);
     struct tar_writer tar = tar_begin(tmpfile());
     tar_add_members(&tar, path, "", "");
     TRY(tar_send(&tar, copy, WHAT, path));
