@@ -22,7 +22,7 @@ if TYPE_CHECKING:
                          nodes, notes, past, printable, read_objects, read_other_interpreters,
                          title_of, try_each, values)
 
-INTERPRETER_BYTES = 12 << 20  # without objects, while it runs restore.py
+INTERPRETER_BYTES = 13 << 20  # without objects, while it runs restore.py
 NAME_BYTES = 160  # for each object; its socket is left out if memory is short
 BLOCK_BYTES = 64  # the average of Python's small allocations
 TRIAL_FILE = "/usr/lib/eidolon/trial"  # only in the copy
@@ -182,14 +182,16 @@ def finish_trial() -> None:
     """In the new Python. Prints `r REASON` for each loss, and `- TEXT` for the user."""
     python, arrived = f"Python {BYTE_CODE[1]}", list[Any]()
     with open(TRIAL_FILE, "rb") as file:
-        packages, modules = pickle.load(file)
+        (packages, modules), (byte_code, _) = pickle.load(file), pickle.load(file)
+        if byte_code == BYTE_CODE:
+            sys.exit("the copy has not started the new Python; nothing was changed")
         if lost := " ".join(sorted(packages - installed_packages())):
             print("r", printable(f"{python} lacks these packages; install or remove them: {lost}"))
         for name in sorted(modules.keys() - installed_packages()):
             if not is_standard(name):
                 print("r", printable(f"{python} has no module {name}, which {modules[name]} needs"))
         try:
-            read_objects(file, Import(0, 0, True, True).at_place, pickle.load(file)[0], arrived)
+            read_objects(file, Import(0, 0, True, True).at_place, byte_code, arrived)
         except (Exception, SystemExit) as error:
             print("r", printable(f"{python} cannot load the objects: {error!r}"))
     for _, text in (one for program in arrived for one in getattr(program, "errors", ())):
@@ -220,7 +222,7 @@ def try_upgrade(magic: int) -> None:
         notes.append(f"other users will be able to call {len(opened)} objects, by the owner or "
                      f"mode of their sockets: {printable(' '.join(opened))}")
     notes.extend(export.notes_on_byte_code())
-    if not notes and not export.left_out:
+    if not notes and not export.left_out and magic == BYTE_CODE[0]:
         notes.append("all objects can move, and no Python program is running")
     export.print_notes()
     for name in loops:

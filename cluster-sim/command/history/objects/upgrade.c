@@ -199,6 +199,7 @@ static enum outcome check_losses(struct upgrade *upgrade)
         plain_print(stdout, "", line, strlen(line));
         has_losses = true;
     }
+    (void)fflush(stdout);
     return !has_losses
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_FAILED,
