@@ -333,7 +333,7 @@ class SmallDisk(lab.TestCase):
     def test_moments_keep_themselves_and_a_small_disk_says_that_it_has_fewer(self):
         cluster = self.cluster(1, **SMALL)  # it gets the least disk that its world needs
         cluster.command("node", "manage", 1, "moments every 400")
-        cluster.execute("data = bytearray(20_000_000)")
+        cluster.execute("data = bytearray(16_000_000)")
         turns = iter(range(1, 256))
 
         def newest():
