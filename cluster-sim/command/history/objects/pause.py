@@ -20,6 +20,7 @@ STUCK_S = 2  # after which calls in progress may be waiting for a further one
 LOOK_S, LEASE_LOOK_S = 0.01, 0.2
 UCRED_BYTES = 12
 NAMES_MAX = 5
+__holds_pause__ = True  # so the variables of this session do not move (restore.py)
 
 imports: Any = __import__("_sessions").imports
 world: Any = __import__("_world")

@@ -120,7 +120,7 @@ def objects_in_tree() -> Iterator[Entry]:
 
 def variables_of(names: dict[str, Any]) -> list[tuple[str, Any]]:
     return [(name, value) for name, value in list(names.items())
-            if name not in sessions_package.session.BIRTH_NAMES
+            if name not in sessions_package.session.BIRTH_NAMES and "__holds_pause__" not in names
             and (name != "root" or value is not tree.root)]
 
 
