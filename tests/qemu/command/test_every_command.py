@@ -280,7 +280,7 @@ class OneNode(Commands):
         ask = conversations.shell(self, self.cluster)
         ask(1)
         mib = (self.cluster.status()["worlds"][0]["memory"] >> 20) + 8
-        self.cluster.command("resize", "--world-memory", mib)
+        self.cluster.command("resize", "--size", mib)
         self.assertEqual(self.cluster.status()["worlds"][0]["memory"], mib << 20)
         ask(2)
 
