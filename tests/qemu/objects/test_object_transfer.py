@@ -152,7 +152,8 @@ class Upgrade(Case):
         counter = begin(self, "exec", cluster.directory, COUNT)
         wait_for(counter, lambda: "count" in counter.output(), "it counts")
         listed = cluster.command("object", "upgrade", "--dry-run")
-        for words in "files will be installed", "session main: a program will end", "setting['db']", ".link: ":
+        for words in ("files will be installed", "session main: a program will end",
+                      "setting['db']", ".link: "):
             self.assertIn(words, listed)
         for step in "installing", "reading the objects":
             command = begin(self, "object", "upgrade", cluster.directory, "--yes")
