@@ -1,8 +1,8 @@
 """Far ends for `backup --to`: real servers, each in a network namespace (hosts.py), with their data
 on a small file system of their own. They need root.
 
-`Sftp` is rclone's own server. `S3` is SeaweedFS, which Debian lacks: put conda-forge's package
-`seaweedfs` on PATH. `Link` is a slow line to one of them.
+`Sftp` is rclone's own server. `S3` is SeaweedFS, which Debian lacks, from PATH or SEAWEEDFS. `Link`
+is a slow line to one of them.
 """
 
 import collections
@@ -26,6 +26,8 @@ import time
 from processes import Process, wait_for
 
 USER, PASSWORD = "plant", "only-for-tests"
+SEAWEEDFS = os.path.expanduser("~/.cache/eidolon/seaweedfs")
+WEED = shutil.which("weed") or shutil.which(f"{SEAWEEDFS}/bin/weed")
 
 
 class FarEnd:
@@ -111,8 +113,9 @@ class S3(FarEnd):
     PORT = 8333
 
     def __init__(self, test, *arguments):
-        if not shutil.which("weed"):
-            test.skipTest("it needs `weed`, of conda-forge's package seaweedfs")
+        if not WEED:
+            test.skipTest("it needs SeaweedFS's `weed`; put that on PATH, or run: "
+                          f"micromamba create -y -p {SEAWEEDFS} -c conda-forge seaweedfs")
         super().__init__(test, *arguments)
 
     def settings(self):
@@ -123,7 +126,9 @@ class S3(FarEnd):
                 f"env_auth = false\naccess_key_id = {USER}\nsecret_access_key = {PASSWORD}\n")
 
     def command(self):
-        return ("weed", "server", f"-dir={self.data}", f"-ip={self.address}", "-s3",
+        """Its sockets have fixed names in /tmp, so each server gets its own."""
+        return ("unshare", "-m", "sh", "-c", 'mount -n --rbind "$PWD" /tmp && exec "$@"', "sh",
+                WEED, "server", "-dir=/tmp/data", f"-ip={self.address}", "-s3",
                 "-s3.config=s3.json", "-master.telemetry=false", "-master.electionTimeout=1s",
                 "-master.volumeSizeLimitMB=256", "-volume.max=32", "-volume.preStopSeconds=0",
                 "-volume.minFreeSpace=0")
