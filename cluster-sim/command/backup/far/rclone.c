@@ -68,7 +68,7 @@ static bool start_server(void)
     rclone.server =
         start((const char *[]){"rclone", "rcd", "--rc-addr", rclone.address, "--rc-user=eidolon",
                                "--no-traverse", "--no-check-dest", "--low-level-retries=1",
-                               "--contimeout=10s", "--timeout=20s", "--transfers=8", "--s3-no-head",
+                               "--contimeout=10s", "--timeout=20s", "--s3-no-head",
                                "--s3-no-check-bucket", "--sftp-set-modtime=false",
                                "--sftp-disable-hashcheck", NULL},
               "RCLONE_RC_PASS", -1);
@@ -147,13 +147,15 @@ void rclone_move(struct rclone_job *job, enum rclone_verb verb, const GPtrArray 
         is_written &= dprintf(job->names, "%s\n", (const char *)names->pdata[at]) > 0;
     }
     g_autofree char *list = g_strdup_printf("/proc/%d/fd/%d", getpid(), job->names);
-    const bool sends = verb == RCLONE_SEND;
+    static const int transfers[] = {
+        [RCLONE_SEND] = 3, [RCLONE_TRICKLE] = 1, [RCLONE_FETCH] = 8, [RCLONE_DELETE] = 8};
+    const bool sends = verb == RCLONE_SEND || verb == RCLONE_TRICKLE;
     begin(job, verb == RCLONE_DELETE ? "operations/delete" : "sync/copy",
-          is_written
-              ? json_pack("{ss ss ss s{s[s]}}", "fs", rclone.remote, "srcFs",
-                          sends ? rclone.local : rclone.remote, "dstFs",
-                          sends ? rclone.remote : rclone.local, "_filter", "FilesFromRaw", list)
-              : NULL,
+          is_written ? json_pack("{ss ss ss s{s[s]} s{si}}", "fs", rclone.remote, "srcFs",
+                                 sends ? rclone.local : rclone.remote, "dstFs",
+                                 sends ? rclone.remote : rclone.local, "_filter", "FilesFromRaw",
+                                 list, "_config", "Transfers", transfers[verb])
+                     : NULL,
           bytes);
 }
 

@@ -10,7 +10,8 @@
 
 #include "cluster-sim/command/base/outcome.h"
 
-enum rclone_verb { RCLONE_SEND, RCLONE_FETCH, RCLONE_DELETE };
+/* TRICKLE sends one file at a time, which leaves room on a slow link. */
+enum rclone_verb { RCLONE_SEND, RCLONE_TRICKLE, RCLONE_FETCH, RCLONE_DELETE };
 enum rclone_state { RCLONE_IDLE, RCLONE_RUNS, RCLONE_DONE, RCLONE_FAILED };
 
 /* Zeros: idle. */

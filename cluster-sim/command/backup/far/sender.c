@@ -301,7 +301,7 @@ static void begin_step(void)
         const bool sends = far.step < DELETE_ROOTS;
         const GPtrArray batch = {left->pdata,
                                  MIN(left->len, sends ? BATCH_FILES : DELETE_BATCH_FILES)};
-        begin_moving(&far.bulk, sends ? RCLONE_SEND : RCLONE_DELETE, &batch);
+        begin_moving(&far.bulk, sends ? RCLONE_TRICKLE : RCLONE_DELETE, &batch);
     }
 }
 
