@@ -10,7 +10,7 @@ import time
 
 import far_end
 import hosts
-from lab import EIDOLON, NOT_FOUND, OK
+from lab import EIDOLON, FAILED, NOT_FOUND, OK
 from processes import Process, wait_for
 from sets import release, slow
 from test_follow import FollowCase, await_level, kinds
@@ -106,14 +106,25 @@ class SftpEnd(FarCase):
         files = self.far.files(REMOTE)
         with self.far.hanging():
             self.write_in_vain("hanging")
-            wait_for(self.service, lambda: self.main.execute("root.beat = object()") is not None and
+            wait_for(self.service, lambda: self.main.execute("root.text = 'late'") is not None and
                      len(list(self.vault.glob("segments/*/*"))) > len(files) + 50,
                      "there is a backlog", 180, pause_s=0.5)
             self.assertEqual(kinds(self.main.status()), {"follow-behind"})
-        self.assertCatchesUp("hanging", files)
-        self.assertEqual(len(list(self.vault.glob("backups/*"))), 2)
+            backlog = sorted(name for name in self.names_here() - set(files) if "." not in name)
+            amid = self.mark_second()
+            self.main.execute("open('/root/text', 'a').write(' on')")
+        self.assertCatchesUp("hanging on", files)
         wait_for(self.service, lambda: self.names_here() == self.names_there(),
-                 "the backlog has followed", pause_s=0.5)
+                 "the backlog has followed", 120, pause_s=0.5)
+        self.end()
+
+        for name in backlog[20::2]:  # as if these had not arrived yet
+            (self.vault / name).unlink()
+        self.assertEqual(len(list(self.vault.glob("backups/*"))), 1)
+        self.assertEqual(self.get_text(), "hanging on")
+        shutil.rmtree(self.place / "new")
+        self.assertExit(self.restore("vault", "--at", amid), FAILED, backlog[20])
+        self.assertRestores("late")
 
     def names_here(self):
         return {str(path.relative_to(self.vault)) for path in self.vault.rglob("*")
@@ -186,10 +197,12 @@ class SlowLinkToS3(FarCase):
         time.sleep(outage_s)
         self.assertGreaterEqual(self.lag_s(), outage_s)
         self.link.loss, began = 0.02, time.monotonic()
-        wait_for(self.service, lambda: self.lag_s() < 15, "it is level", 300)
+        wait_for(self.service, lambda: self.lag_s() < 6, "it is level", 300)
         print(f"level after {time.monotonic() - began:.1f} s")
         self.report("beside the backlog", 20)
-        print("packs:", sorted(path.stat().st_size for path in self.vault.glob("packs/*/*")))
+        self.link.rate, self.link.round_trip_s, self.link.loss = 1e9, 0, 0
+        self.service.kill()
+        self.assertExit(self.fetch(), OK, "restored")  # most of the backlog is not there
 
 
 @release

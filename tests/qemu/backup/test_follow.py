@@ -41,6 +41,9 @@ class FollowCase(VaultCase):
         """Returns a second whose end has this text, and no later one."""
         self.main.execute(f"root.text = {text!r}; open('/root/text', 'w').write(root.text)")
         await_level(self.service, self.main.status)
+        return self.mark_second()
+
+    def mark_second(self):
         second = int(time.time())
         lab.wait_until(lambda: int(time.time()) > second, "that second is over")
         return str(datetime.datetime.fromtimestamp(second))

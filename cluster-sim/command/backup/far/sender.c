@@ -14,8 +14,8 @@
 
 enum {
     RETRY_MS = 1000,
-    BACKLOG_SEGMENTS = 30,  /* more than these are worth a new backup */
-    BACKUP_WAIT_MS = 10000, /* for so long, the backlog leaves the link to that backup */
+    BACKLOG_SEGMENTS = 30,  /* more than these are worth a bridge */
+    BACKUP_WAIT_MS = 10000, /* for so long, the backlog leaves the link to a new backup */
     BATCH_FILES = 16,
     DELETE_BATCH_FILES = 256,
     RELIST_MS = 3600 * 1000, /* of the roots and the packs */
@@ -40,7 +40,7 @@ static struct {
     GHashTable *there;                     /* what the far end is known to have */
     bool had_keys;                         /* when the top's listing began */
 
-    /* The far end has the segments of newest.stream from `begin` to before `end`. */
+    /* The far end has the changes of newest.stream from segment `begin` to before `end`. */
     uint32_t begin, end;
     struct follow_point sending, arrived;
 
@@ -135,9 +135,17 @@ static void skip_to_newest_backup(void)
 static void skip_backlog(void)
 {
     if (far.newest.end_segment - far.end > BACKLOG_SEGMENTS) {
-        far.news.wants_backup = true;
+        far.news.backlog_stream = far.newest.stream;
+        far.news.backlog_first = far.end;
         far.fast.due_ms = clock_ms() + BACKUP_WAIT_MS;
     }
+}
+
+void far_sender_take_bridge(void)
+{
+    far.end = far.newest.end_segment - 1;
+    far.fast.due_ms = 0;
+    far.is_planned = false;
 }
 
 void far_sender_offer(const struct follow_point *point)

@@ -25,16 +25,28 @@ enum outcome replay_open(struct replay *replay, struct repository *repository,
     const uint32_t first = entry->root.first_segment, owned_end = first + entry->segment_count;
     struct backup_facts *facts = &content->facts;
     struct segment segment;
-    *replay = (struct replay){repository, entry->root.stream, first, first, {0}, false};
+    *replay = (struct replay){repository, entry->root.stream, first, first, 0, {0}, false};
     changes_reset(&replay->changes, 0, RANGE_PAGES);
-    for (; segments_read(repository, replay->stream, replay->end, &segment); replay->end++) {
+    for (uint32_t number = first, missing = 0;
+         number == replay->end ||
+         (number < entry->segment_end && number - replay->end <= BRIDGE_SEGMENTS_MAX);
+         number++) {
+        if (!segments_read(repository, replay->stream, number, &segment)) {
+            missing++;
+            continue;
+        }
         g_autofree const uint8_t *items = segment.items;
         const struct segment_head *head = &segment.head;
-        if (head->time_ms / 1000 > until_s) {
+        const bool is_too_late = head->time_ms / 1000 > until_s;
+        if (number != replay->end && (is_too_late || head->from_epoch > content->record.epoch)) {
+            continue;
+        }
+        if (is_too_late) {
             return OUTCOME_OK;
         }
         if (head->record.epoch <= content->record.epoch && replay->first == replay->end) {
-            replay->first++;
+            replay->first = replay->end = number + 1;
+            missing = 0;
             continue;
         }
         if (head->from_epoch > content->record.epoch ||
@@ -45,8 +57,11 @@ enum outcome replay_open(struct replay *replay, struct repository *repository,
         content->record = head->record;
         facts->digest = head->digest;
         facts->made_s = MAX(facts->made_s, head->time_ms / 1000);
+        replay->end = number + 1;
+        replay->missing = missing;
     }
-    replay->is_cut = replay->end < owned_end + entry->lacks_segment && facts->made_s < until_s;
+    replay->is_cut = replay->end < MAX(owned_end + entry->lacks_segment, entry->segment_end) &&
+                     facts->made_s < until_s;
     return replay->is_cut && until_s != UINT64_MAX ? refuse(replay, entry, facts->made_s)
                                                    : OUTCOME_OK;
 }
@@ -70,16 +85,18 @@ static enum status load_range(struct replay *replay, uint32_t page)
         return STATUS_OK;
     }
     changes_reset(&replay->changes, page, RANGE_PAGES);
+    uint32_t missing = 0;
     for (uint32_t number = replay->first; number < replay->end; number++) {
         if (!segments_read(replay->repository, replay->stream, number, &segment)) {
-            return STATUS_CORRUPT;
+            missing++;
+            continue;
         }
         g_autofree const uint8_t *items = segment.items;
         if (changes_merge(&replay->changes, items, segment.item_bytes) != STATUS_OK) {
             return STATUS_CORRUPT;
         }
     }
-    return STATUS_OK;
+    return missing <= replay->missing ? STATUS_OK : STATUS_CORRUPT;
 }
 
 enum status replay_next(struct replay *replay, uint32_t from, uint32_t *page)

@@ -12,6 +12,7 @@ struct replay {
     struct repository *repository;
     uint64_t stream;
     uint32_t first, end; /* the segments that are applied */
+    uint32_t missing;    /* of those; a bridge replaces them */
     struct changes changes;
     bool is_cut; /* the next one is missing or damaged */
 };

@@ -129,6 +129,32 @@ static bool write_segment(struct service *service)
     return true;
 }
 
+/* Merge the segments from `first` on into one more. False: they are too large, or unreadable. */
+static bool write_bridge(struct service *service, uint64_t stream, uint32_t first)
+{
+    const struct follow_point *written = &service->written;
+    uint64_t from_epoch = UINT64_MAX, bytes = 0;
+    if (written->stream != stream || written->backup == 0 || !write_segment(service) ||
+        written->end_segment - first > BRIDGE_SEGMENTS_MAX) {
+        return false;
+    }
+    for (uint32_t number = first; number < written->end_segment; number++) {
+        struct segment segment = {.items = NULL};
+        const bool is_read = segments_read(&service->backup.repository, stream, number, &segment);
+        g_autofree const uint8_t *items = segment.items;
+        bytes += segment.item_bytes;
+        if (!is_read || bytes > SEGMENT_BYTES_MAX ||
+            changes_merge(&service->changes, items, segment.item_bytes) != STATUS_OK ||
+            g_tree_nnodes(service->changes.pages) > SEGMENT_PAGES) {
+            changes_reset(&service->changes, 0, INT_MAX);
+            return false;
+        }
+        from_epoch = MIN(from_epoch, segment.head.from_epoch);
+    }
+    service->head.from_epoch = from_epoch;
+    return write_segment(service);
+}
+
 static bool take_delta(void *context, const struct delta *delta)
 {
     struct service *service = context;
@@ -327,7 +353,12 @@ static bool tend_far_end(struct service *service)
         digest = point.digest;
         confirm(service, &point);
     }
-    service->backup_due_ms = news.wants_backup ? 0 : service->backup_due_ms;
+    if (news.backlog_stream != 0 &&
+        write_bridge(service, news.backlog_stream, news.backlog_first)) {
+        far_sender_take_bridge();
+    } else if (news.backlog_stream != 0) {
+        service->backup_due_ms = 0;
+    }
     service->is_urgent |= old_site_round(service->cluster, &service->backup.repository, &news);
     return news.is_busy;
 }

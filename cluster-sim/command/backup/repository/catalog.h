@@ -16,7 +16,7 @@ struct catalog_entry {
     uint64_t epoch;     /* of its world; 0: unknown */
     /* Set by segments.h: its segments without a gap, the last one's time, and whether the next one
      * is missing or damaged. */
-    uint32_t segment_count;
+    uint32_t segment_count, segment_end; /* the second also counts those after a missing one */
     uint64_t until_ms;
     bool lacks_segment;
     struct repository_root root;

@@ -9,7 +9,8 @@
  *   packs/XX/RUN-PACK-BYTES   a box with struct pack_header; a struct pack_extent for each blob
  *                             that is present; the blobs. XX is the end of PACK, BYTES the size
  *   segments/STREAM/NUMBER    a box with one Zstandard frame: struct segment_head, then page items
- *                             (replicate/world/image/delta.h). A *stream* has no gap
+ *                             (replicate/world/image/delta.h). A *stream* has no gap. A *bridge*
+ *                             repeats the changes of the segments before it, so it can replace them
  *   damaged/RUN-PACK          empty: no new backup may use this pack
  *   pruned                    if it exists, it gets a line with the name of each deleted file,
  *                             under flock(2), for far/sender.h
@@ -41,6 +42,7 @@ enum {
     BLOB_BYTES_MAX = REPOSITORY_PAGE_BYTES + 128, /* an incompressible page, and the tag */
     PACK_BLOBS_MAX = 4096,                        /* so a pack has about 16 MiB at most */
     SEGMENT_BYTES_MAX = 256 << 20,
+    BRIDGE_SEGMENTS_MAX = 86400,
     TREE_FANOUT = 64,
     TREE_LEVELS = 5,
     TREE_SUMMARY_BYTES = 16,

@@ -144,6 +144,7 @@ static enum outcome count_file(struct repository *repository, const char *name, 
     if (owner != NULL) {
         owner->lacks_segment |= number != owner->root.first_segment + owner->segment_count;
         owner->segment_count += !owner->lacks_segment;
+        owner->segment_end = number + 1;
     }
     return OUTCOME_OK;
 }
