@@ -111,7 +111,7 @@ class SftpEnd(FarCase):
                      "there is a backlog", 180, pause_s=0.5)
             self.assertEqual(kinds(self.main.status()), {"follow-behind"})
             backlog = sorted(name for name in self.names_here() - set(files) if "." not in name)
-            amid = self.mark_second()
+            during = self.mark_second()
             self.main.execute("open('/root/text', 'a').write(' on')")
         self.assertCatchesUp("hanging on", files)
         wait_for(self.service, lambda: self.names_here() == self.names_there(),
@@ -123,7 +123,7 @@ class SftpEnd(FarCase):
         self.assertEqual(len(list(self.vault.glob("backups/*"))), 1)
         self.assertEqual(self.get_text(), "hanging on")
         shutil.rmtree(self.place / "new")
-        self.assertExit(self.restore("vault", "--at", amid), FAILED, backlog[20])
+        self.assertExit(self.restore("vault", "--at", during), FAILED, backlog[20])
         self.assertRestores("late")
 
     def names_here(self):

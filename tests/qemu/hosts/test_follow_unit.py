@@ -24,8 +24,8 @@ class FollowUnit(systemd_site.SystemdSite):
         self.on_a(f"""set -e
             for top in /etc /root /usr/local; do
                 mkdir -p /run/upper$top /run/work$top
-                mount -n -t overlay -o lowerdir=$top,upperdir=/run/upper$top,workdir=/run/work$top \\
-                    none $top
+                mount -n -t overlay none $top \\
+                    -o lowerdir=$top,upperdir=/run/upper$top,workdir=/run/work$top
             done
             mount -n --bind {files}/units /etc/systemd/system
             ln -sf {self.place}/bin/eidolon /usr/local/bin
