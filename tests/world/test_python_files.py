@@ -10,7 +10,7 @@ import world
 PLACE = "usr/lib/eidolon/python"
 LIBRARY = f"{PLACE}/lib/python{world.PYTHON}"
 PROGRAM = f"{PLACE}/bin/python3"
-NEW_PROCESS = "__import__('subprocess').getoutput('python3 -c \"import xmlrpc; print(xmlrpc.new)\"')"
+NEW_PROCESS = "__import__('subprocess').getoutput('python3 -c \"import xmlrpc;print(xmlrpc.new)\"')"
 # It answers each line with the value of that expression.
 HELPER = """import subprocess
 helper = subprocess.Popen([%r, "-uc", "while True: print(eval(input()))"], stdin=-1, stdout=-1,

@@ -26,10 +26,8 @@ const struct debian_release *debian_release_of(const char *system)
     static const struct {
         const char *keyword;
         const struct debian_release *release;
-    } systems[] = {{"debian", &trixie},
-                   {"desktop", &trixie},
-                   {"debian12", &bookworm},
-                   {"debian13", &trixie}};
+    } systems[] = {
+        {"debian", &trixie}, {"desktop", &trixie}, {"debian12", &bookworm}, {"debian13", &trixie}};
     for (size_t at = 0; at < sizeof systems / sizeof *systems; at++) {
         if (strcmp(system, systems[at].keyword) == 0) {
             return systems[at].release;

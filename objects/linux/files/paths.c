@@ -25,7 +25,11 @@ static int64_t resolve_from(int from, const char *path, bool follow, uint32_t bo
 {
     struct process *process = process_current();
     const bool has_view = probe == NULL && (bounds & PATH_WITHOUT_VIEW) == 0;
-    struct search search = {*process_root(process), *process_cwd(process), follow, bounds, probe,
+    struct search search = {*process_root(process),
+                            *process_cwd(process),
+                            follow,
+                            bounds,
+                            probe,
                             has_view ? process_view(process) : 0};
     if ((*path != '/' || (bounds & RESOLVE_IN_ROOT) != 0) && *path != 0 && from != AT_FDCWD) {
         const struct file *file = file_or_path_of(from);

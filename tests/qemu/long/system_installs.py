@@ -93,7 +93,7 @@ class Installs(TestCase):
         debian = os.environ.get("EIDOLON_DEBIAN")
         if debian is None:
             unborn = {"EIDOLON_KERNEL": os.path.join(ROOT, "build", "kernel.elf")}
-            debian = os.path.join(self.create("debian12", environment=unborn).directory, "system.tar")
+            debian = self.create("debian12", environment=unborn).directory + "/system.tar"
         path = shutil.copy(debian, self.folder())
         files = {**system_files.python("ssl", "pyexpat", "bz2", "lzma", "ctypes", "uuid"),
                  **system_files.programs("/usr/bin/node")}

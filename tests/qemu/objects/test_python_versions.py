@@ -39,9 +39,9 @@ class Choice(lab.TestCase):
         for name, text in {"usr/bin/tool": "", **files}.items():
             (top / "root" / name).parent.mkdir(parents=True, exist_ok=True)
             (top / "root" / name).write_text(text)
+        environment = {**lab.UNBORN, "EIDOLON_TEST_PYTHON": ""}
         self.assertExit(lab.eidolon("create", top / "c", "--nodes", 1, "--system", top / "root",
-                                    *options, environment={**lab.UNBORN, "EIDOLON_TEST_PYTHON": ""}),
-                        OK)
+                                    *options, environment=environment), OK)
         with tarfile.open(top / "c/system.tar") as system:
             return [name.rpartition("/")[2] for name in system.getnames() if name.endswith(".zip")]
 

@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import tarfile
+import zipfile
 from pathlib import Path
 
 import lab
@@ -29,6 +30,34 @@ class Caller:
                 time.sleep(0.1)
 root.caller = Caller()
 """
+EXTENSION = """#include <Python.h>
+static PyModuleDef definition = {PyModuleDef_HEAD_INIT, "built"};
+PyMODINIT_FUNC PyInit_built(void)
+{
+    PyObject *module = PyModule_Create(&definition);
+    return PyModule_AddIntMacro(module, PY_MINOR_VERSION) == 0 ? module : NULL;
+}
+"""
+USER = """import built, numpy
+class Series:
+    def total(self): return [int(numpy.arange(5).sum()), built.PY_MINOR_VERSION]
+root.series = Series()
+"""
+
+
+def build_wheel(top):
+    include = Path(ROOT, "build/third-party/python3.13/usr/include")
+    name = "built.cpython-313-x86_64-linux-gnu.so"
+    subprocess.run(["cc", "-shared", "-fPIC", f"-I{include}/python3.13", "-idirafter", include,
+                    "-o", top / name, "-xc", "-"], input=EXTENSION, text=True, check=True)
+    path = top / "built-1-cp313-cp313-linux_x86_64.whl"
+    with zipfile.ZipFile(path, "w") as wheel:
+        wheel.write(top / name, name)
+        for file, text in (("METADATA", "Metadata-Version: 2.1\nName: built\nVersion: 1\n"),
+                           ("WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: false\n"),
+                           ("RECORD", "")):
+            wheel.writestr(f"built-1.dist-info/{file}", text)
+    return path
 
 
 def follow_manual(word, cluster, directory):
@@ -78,11 +107,12 @@ class BusyBox(lab.TestCase):
 class Debian13(lab.TestCase):
     """Needs the Debian mirror of this machine."""
 
-    def test_it_boots_with_all_security_fixes_and_its_python_reaches_objects(self):
+    def test_it_boots_with_all_security_fixes_and_shares_its_packages_with_objects(self):
         subprocess.run([Path(ROOT, "third-party/setup.sh"), "packages-systems"], check=True)
         top = Path(self.folder())
         cluster = lab.Cluster(str(top / "d"))
-        cluster.command("create", "--nodes", 1, "--system", "debian13", "--package", "python3-yaml",
+        cluster.command("create", "--nodes", 1, "--system", "debian", "--package", "python3-yaml",
+                        "--package", "python3-numpy", "--package", "python3-pip",
                         timeout_s=DEADLINE_S)
         self.addCleanup(self.remove_cluster, cluster)
         cluster.start(DEADLINE_S)
@@ -93,6 +123,10 @@ class Debian13(lab.TestCase):
         self.assertExit(updated, OK)
         self.assertRegex(updated.stdout, re.compile(r"trixie-security.*^0 upgraded", re.M | re.S))
         cluster.execute(CALLER)
-        (top / "program").mkdir()
-        (top / "program/server.py").write_text(SERVER)
-        self.assertEqual(cluster.command("run", top / "program/server.py"), "13 13 yaml\n")
+        self.assertEqual(cluster.command("shell", "--", "python3", stdin=SERVER), "13 13 yaml\n")
+        wheel = build_wheel(top)
+        cluster.command("put", wheel, "--to", "/tmp/")
+        cluster.command("shell", "--", "pip", "install", "--break-system-packages", "--no-index",
+                        f"/tmp/{wheel.name}", timeout_s=DEADLINE_S)
+        cluster.execute(USER, timeout_s=DEADLINE_S)
+        self.assertEqual(cluster.command("call", "/series", "total"), "[10,13]\n")
