@@ -30,8 +30,8 @@ static enum outcome install(const struct cluster *cluster, const struct system_l
                  refusal, command_name(), cluster->shown);
         return OUTCOME_OK;
     }
-    if (!files->has_manifest) {
-        return OUTCOME_OK; /* its interpreter could not answer the calls of a new process */
+    if (!files->has_manifest || files->minor == 0) {
+        return OUTCOME_OK; /* too old to serve new processes, or damaged: `object upgrade` */
     }
     TRY(python_files_compare(cluster, WHAT, files));
     if (!has_room(cluster, look, files->new_bytes)) {

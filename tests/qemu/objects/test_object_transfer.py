@@ -86,8 +86,8 @@ def assert_current(test, cluster, python="3.13"):
 
 
 class Case(TestCase):
-    def start(self):
-        cluster = self.cluster(nodes=1, system="small")
+    def start(self, **options):
+        cluster = self.cluster(nodes=1, system="small", **options)
         cluster.execute(SHOP)
         return cluster
 
@@ -146,7 +146,7 @@ class Archives(Case):
 class Upgrade(Case):
     @covers("object upgrade")
     def test_an_interrupted_upgrade_is_finished_and_loses_no_write(self):
-        cluster = self.start()
+        cluster = self.start(python="3.11")
         cluster.execute(SHARE)
         shell(cluster, f"rm {MANIFEST} /usr/lib/eidolon/python/lib/libssl.so.3")
         counter = begin(self, "exec", cluster.directory, COUNT)
