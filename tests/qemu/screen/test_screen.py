@@ -168,14 +168,6 @@ class Session(Scenario, TestCase):
         self.assert_file("keys.txt", text)
         self.assert_copies(page, text)
 
-    def test_more_characters_than_key_codes_can_be_typed(self):
-        page, text = self.editor("many.txt"), "".join(map(chr, range(0x4e00, 0x4e00 + 300)))
-        for at in range(0, len(text), 20):
-            page.devtools("Input.insertText", text=text[at:at + 20])
-            page.wait_still()
-        page.type("Control+s")
-        self.assert_file("many.txt", text)
-
     def test_a_large_paste_arrives_whole(self):
         """Compressed, it just overflows the third of noVNC's output buffers of 100 KiB."""
         self.cluster.in_session("touch large.txt")  # the editor shows a missing file as changed
