@@ -2,6 +2,7 @@
 
 import pathlib
 import shutil
+import time
 
 import lab
 import systemd_site
@@ -38,9 +39,14 @@ class FollowUnit(systemd_site.SystemdSite):
         self.shell("plant", f"echo {text} >/root/text")
 
     def await_level(self):
+        """Until the far end has all up to now. The world need not be at rest."""
+        now = time.monotonic()
+
+        def has_arrived():
+            asked, lag_ms = time.monotonic(), self.status("plant")["far_copy_behind_ms"]
+            return lag_ms is not None and asked - lag_ms / 1000 > now
         try:
-            wait_until(lambda: self.status("plant")["far_copy_behind_ms"] == 0,
-                       "the copy is level", lab.START_S, pause_s=1)
+            wait_until(has_arrived, "the copy is level", 300, pause_s=1)
         except lab.DeadlineError as error:
             self.fail(f"{error}\n{self.journal(self.host)}")
 
