@@ -174,7 +174,8 @@ class System(unittest.TestCase):
 
     def test_it_comes_once(self):
         before = self.ask(b"system 0\n")
-        rest = r" \d+ \d+ 0\nb 1 up none\nF 0\nC 1\ns 1\nV 1\nA 1\ng 0\nR [\d.]+\ny 0\n\Z"
+        rest = (r" \d+ \d+ 0\nb 1 up none\nF 0\nY 0 0 0 0\nC 1\ns 1\nV 1\nA 1\ng 0\nR [\d.]+\n"
+                r"y 0\n\Z")
         self.assertRegex(before, r"\Ap 1\nh 0\nz 0\nm \d+ 0" + rest)
         self.bring()
         behind = self.ask(b"system 0\n")

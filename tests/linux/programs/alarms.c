@@ -36,8 +36,9 @@ static void test_alarm(void)
     TRY(alarm(0));
     TRY(setitimer(ITIMER_REAL, &soon, NULL));
     wait_for(1);
-    TRY(setitimer(ITIMER_REAL, &soon, NULL));
+    TRY(setitimer(ITIMER_REAL, &often, NULL)); /* its first signal may come before the pause */
     TRY(pause());
+    TRY(setitimer(ITIMER_REAL, &none, NULL));
     wait_for(1);
     TRY(setitimer(ITIMER_REAL, &often, NULL));
     wait_for(3);

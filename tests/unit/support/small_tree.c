@@ -8,6 +8,7 @@
 
 #include "objects/core/console.h"
 #include "objects/linux/cgroups/memory.h"
+#include "objects/linux/entry/hooks.h"
 #include "objects/linux/events/inotify.h"
 #include "objects/linux/files/clone_counts.h"
 #include "objects/linux/files/dropping.h"
@@ -217,6 +218,8 @@ const struct inode_operations *inode_operations_of(const struct inode *inode)
     (void)inode;
     return &stored;
 }
+
+const struct syscall_hooks syscall_hooks = {.view = NULL}; /* no search has a view */
 
 const struct file_operations *device_of(uint32_t number)
 {
