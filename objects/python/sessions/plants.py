@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from types import CodeType
     from typing import Any
 
-ROOM_BYTES_MIN = 14 << 20  # an interpreter with `control` takes 10 MiB
+ROOM_BYTES_MIN = 11 << 20  # beside the reserve; an interpreter with `control` takes 10 MiB
 NO_ROOM = "the world has no memory for another one"
 KEPT = ("history", "at_exit", "at_fork", "last_result", "shows_prompt")  # of a Session
 OF_SYS = ("path", "argv", "excepthook", "displayhook")

@@ -444,7 +444,7 @@ class EarlierApplication(Case):
         cluster.old.command("run", self.project / "main.py")
         cluster.command("upgrade", timeout_s=600)
         self.assertEqual(book(), [[1], 1, 3, 81, 500])
-        cluster.command("object", "upgrade", "--yes", timeout_s=600)
+        cluster.command("object", "upgrade", "--python", "3.11", "--yes", timeout_s=600)
         self.assertEqual(book(), [[1, 2], 2, 4, 82, 500])
 
         self.edit("inn.py", "numbers =", "eidolon.application()\nnumbers =")
