@@ -17,10 +17,10 @@ static PyGC_Head slice;
 static Py_ssize_t slice_weight;
 static bool is_slicing, is_whole_due, has_callers;
 static volatile bool is_postponed;
-static pid_t collector;      /* the thread between the callbacks of a collection; 0: none */
-static long room_before;     /* the most that was free since the last whole collection */
-static size_t unseen_bytes;  /* allocated since the last look at that */
-static int64_t calm_until;   /* so long refusals cause no whole collection */
+static pid_t collector;     /* the thread between the callbacks of a collection; 0: none */
+static long room_before;    /* the most that was free since the last whole collection */
+static size_t unseen_bytes; /* allocated since the last look at that */
+static int64_t calm_until;  /* so long refusals cause no whole collection */
 static PyMemAllocatorEx blocks;
 static PyObjectArenaAllocator arenas;
 

@@ -192,7 +192,8 @@ static bool is_holder(void)
 bool lock_is_changing_hands(void)
 {
     return has_waited || (is_holder() && !PyGILState_Check()) ||
-           VERSION_GIL->mutex.__data.__owner == gettid() || VERSION_GIL->switch_mutex.__data.__owner == gettid();
+           VERSION_GIL->mutex.__data.__owner == gettid() ||
+           VERSION_GIL->switch_mutex.__data.__owner == gettid();
 }
 
 void lock_note_return(void)

@@ -60,8 +60,8 @@ class TextsTest(EditorTest):
             page.wait(CURSOR_IS_SHOWN)
             page.type(words)
         expected = "Once. " + LONG + "The end."
-        self.assertEqual(page.js(f"const text = {TEXT}; return text.slice(0, 40) + text.slice(-40)"),
-                         expected[:40] + expected[-40:])
+        ends = page.js(f"const text = {TEXT}; return text.slice(0, 40) + text.slice(-40)")
+        self.assertEqual(ends, expected[:40] + expected[-40:])
         page.find(".state", "Saved")
         self.until(lambda: self.root.book == expected, "both changes")
         other.wait(LENGTH + " === arguments[0]", len(expected))
