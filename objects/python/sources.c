@@ -72,6 +72,8 @@ PyObject *__wrap_Py_CompileStringObject(const char *text, PyObject *file, int st
 {
     const bool is_str = flags != NULL && (flags->cf_flags & PyCF_IGNORE_COOKIE) != 0;
     PyObject *code = __real_Py_CompileStringObject(text, file, start, flags, optimize);
+    if (code == NULL && PyErr_Occurred() == NULL)
+        return PyErr_NoMemory(); /* some failed allocations of the parser set no exception */
     if (code == NULL || !PyCode_Check(code) || is_of_library(file))
         return code;
     PyObject *kept = is_str ? PyUnicode_FromString(text) : PyBytes_FromString(text);

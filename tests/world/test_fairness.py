@@ -69,6 +69,7 @@ class FairnessTest(WorldTest):
 
     @slow
     def test_deep_structures_stop_nothing(self):
+        self.new_world(memory_mib=256)  # so that their depth stops them, and not the memory
         self.run_source("mark = 1")  # it would end with the interpreter
         for source in ("x = []\nfor i in range(100000): x = [x]\nrepr(x)", "eval('[' * 3000 + ']' * 3000)", "eval('-' * 5000 + '1')",
                        "eval('(' * 5000 + '1' + ')' * 5000)", "eval('lambda: ' * 1000 + '1')", "eval('1' + '+(1' * 3000 + ')' * 3000)",
