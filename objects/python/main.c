@@ -1,7 +1,7 @@
 /* The world's interpreter. With PYTHON_SERVES it serves all sessions; else it acts as `python3`.
  *
- * The linker (--wrap, cpython.mk) redirects a few of CPython's calls here, and to version.c, lock.c,
- * entropy.c and crashes.c. CPython is otherwise unchanged. */
+ * The linker (--wrap, cpython.mk) redirects a few of CPython's calls here, and to version.c,
+ * lock.c, sources.c, entropy.c and crashes.c. CPython is otherwise unchanged. */
 #include "objects/python/version.h"
 
 #include <malloc.h>

@@ -101,7 +101,7 @@ void version_rehash(void)
 {
 }
 
-#else /* 3.13 ------------------------------------------------------------------------------------ */
+#else /* 3.13 ----------------------------------------------------------------------------------- */
 
 void __real__PyEval_AcquireLock(PyThreadState *thread);
 void __wrap__PyEval_AcquireLock(PyThreadState *thread);

@@ -38,13 +38,14 @@ bool version_is_asked(void);
  * main one. Needs no GIL, and is async-signal-safe. */
 void version_heed_pending(void);
 
-/* Let C code of the calling thread, which is new, recurse as deep as this stack allows. Needs no GIL. */
+/* Let C code of the calling thread, which is new, recurse as deep as this stack allows. Needs no
+ * GIL. */
 void version_note_stack(size_t bytes);
 /* Release the import lock, however often the calling thread has taken it. */
 void version_release_imports(void);
 
-/* Reset the thread as if it ran nothing. Returns its frames, innermost first; none of them is on the
- * C stack. */
+/* Reset the thread as if it ran nothing. Returns its frames, innermost first; none of them is on
+ * the C stack. */
 _PyInterpreterFrame *version_take_frames(PyThreadState *thread);
 PyCodeObject *version_code_of(_PyInterpreterFrame *frame);
 void version_clear_frame(_PyInterpreterFrame *frame);

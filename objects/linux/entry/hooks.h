@@ -26,7 +26,7 @@ struct syscall_hooks {
      * process has been killed, and the call is not made. */
     bool (*undone)(uint64_t number);
     /* A lookup has reached a directory. Returns it, or the one of the same volume that replaces it
-     * in this view (process_view). An executable's loader is sought in the view that it will get. */
+     * in this view (process_view). An executable's loader is sought in its future view. */
     struct inode *(*view)(const struct path_lookup *lookup, uint64_t view);
 
     /* The rest is called only in processes that have `is_builtin` set, and the last two also in

@@ -1,9 +1,9 @@
 /* The files below PYTHON_PLACE, which change while processes still import from them.
  *
  * Before they change, a tree of hard links *retires* them, in a directory that has the number of
- * the executable's inode as its name. A process with that *view* (process_view) finds that directory
- * at PYTHON_PLACE. execve(2) ignores the view, so a new program gets the new files. The executable is
- * replaced last, so no process sees a mixture. */
+ * the executable's inode as its name. A process with that *view* (process_view) finds that
+ * directory at PYTHON_PLACE. execve(2) ignores the view, so a new program gets the new files. The
+ * executable is replaced last, so no process sees a mixture. */
 #ifndef OBJECTS_WORLD_PYTHON_INSTALLATION_H
 #define OBJECTS_WORLD_PYTHON_INSTALLATION_H
 

@@ -1,5 +1,5 @@
-/* Compares a world's files with one of this release's Pythons. It runs no Python in the world, where
- * only half of it may be installed. Failures are reported, with the command `what`.
+/* Compares a world's files with one of this release's Pythons. It runs no Python in the world,
+ * where only half of it may be installed. Failures are reported, with the command `what`.
  *
  * The archive's last member is a manifest, with the SHA-256 of each other one. A file outside
  * /usr/lib/eidolon is the user's, and stays, unless the world's manifest has its digest. */
