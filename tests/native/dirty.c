@@ -2,6 +2,7 @@
 
 #include <string.h>
 #include <sys/mman.h>
+#include <wmmintrin.h>
 
 #include "kernel/memory/memory.h"
 #include "kernel/memory/paging.h"
@@ -9,10 +10,10 @@
 #include "tests/native/host.h"
 #include "tests/native/layout.h"
 
-enum { PAGE_WORDS = PAGE_BYTES / sizeof(uint64_t) };
+enum { LANES = 8 }; /* independent chains, which the processor overlaps */
 
-/* By page of RAM. A copy is valid if the page has stayed writable since it was made. */
-static PERSISTENT uint64_t (*copies)[PAGE_WORDS];
+/* By page of RAM. A hash is valid if the page has stayed writable since it was taken. */
+static PERSISTENT __m128i *hashes;
 static PERSISTENT bool *is_valid;
 
 __typeof__(world_memory_page_protect) __real_world_memory_page_protect,
@@ -22,7 +23,7 @@ __typeof__(world_memory_page_take_dirty) __real_world_memory_page_take_dirty,
 
 void dirty_create(void)
 {
-    copies = host_allocate(memory_total(), MAP_SHARED);
+    hashes = host_allocate(memory_total() / PAGE_BYTES * sizeof *hashes, MAP_SHARED);
     is_valid = host_allocate(memory_total() / PAGE_BYTES * sizeof *is_valid, MAP_SHARED);
 }
 
@@ -37,14 +38,28 @@ void __wrap_world_memory_page_protect(void *context, uint32_t page, enum page_ri
     is_valid[index_of(world_memory_page_frame(context, page))] = false;
 }
 
-/* Vectorized, unlike the library's memcmp. */
-static bool differs(const uint64_t *page, const uint64_t *copy)
+/* Two rounds of AES spread a changed byte over the whole state, before the next block enters. */
+static __attribute__((target("aes"))) __m128i absorb(__m128i state, __m128i block)
 {
-    uint64_t changes = 0;
-    for (unsigned at = 0; at < PAGE_WORDS; at++) {
-        changes |= page[at] ^ copy[at];
+    return _mm_aesenc_si128(_mm_aesenc_si128(state, _mm_setzero_si128()), block);
+}
+
+/* It reads half as much memory as a comparison with a copy, and writes none. It has no key, so a
+ * program could hide a write on purpose. */
+static __attribute__((target("aes"))) __m128i hash_of(const __m128i *page)
+{
+    __m128i lanes[LANES], hash = _mm_setzero_si128();
+    memcpy(lanes, page, sizeof lanes);
+    for (unsigned at = LANES; at < PAGE_BYTES / sizeof *page; at += LANES) {
+#pragma GCC unroll 8
+        for (unsigned lane = 0; lane < LANES; lane++) {
+            lanes[lane] = absorb(lanes[lane], page[at + lane]);
+        }
     }
-    return changes != 0;
+    for (unsigned lane = 0; lane < LANES; lane++) {
+        hash = absorb(absorb(hash, lanes[lane]), _mm_setzero_si128());
+    }
+    return hash;
 }
 
 bool __wrap_world_memory_page_take_dirty(void *context, uint32_t page)
@@ -52,10 +67,9 @@ bool __wrap_world_memory_page_take_dirty(void *context, uint32_t page)
     const bool is_marked = __real_world_memory_page_take_dirty(context, page);
     const void *frame = world_memory_page_frame(context, page);
     const uint64_t index = index_of(frame);
-    if (is_valid[index] && !differs(frame, copies[index])) {
-        return is_marked;
-    }
-    memcpy(copies[index], frame, PAGE_BYTES);
+    const __m128i hash = hash_of(frame), changes = hash ^ hashes[index];
+    const bool is_same = is_valid[index] && (changes[0] | changes[1]) == 0;
+    hashes[index] = hash;
     is_valid[index] = true;
-    return true;
+    return is_marked || !is_same;
 }

@@ -1,4 +1,4 @@
-/* Dirty bits. Linux shows none, so a writable page counts as written if it differs from a copy.
+/* Dirty bits. Linux shows none, so a writable page counts as written if its hash has changed.
  * The linker puts this module in front of two functions of kernel/memory/world_memory.h
  * (native.mk). */
 #ifndef EIDOLON_TESTS_NATIVE_DIRTY_H

@@ -13,12 +13,13 @@
 enum {
     WATCHED_MAX = 5, /* two listeners with their connections, and the disk */
     STOP_CHECK_MS = 1,
+    EXTRAPOLATED_NS_MAX = 200000,
 };
 
 static PERSISTENT long watched[WATCHED_MAX], owner, first_process_status;
 static PERSISTENT unsigned watched_count;
 
-static uint64_t boot_ns, armed_ns = UINT64_MAX, stop_checked_ns, interrupt_count;
+static uint64_t boot_ns, boot_cycles, armed_ns = UINT64_MAX, stop_checked_ns, interrupt_count;
 
 void interrupts_create(void)
 {
@@ -72,12 +73,30 @@ void timer_start(uint16_t acpi_port)
 {
     (void)acpi_port;
     boot_ns = host_now_ns();
+    boot_cycles = __builtin_ia32_rdtsc();
     log_line(LOG_INFO, "timer: counter of the host; this is a native node, which isolates nothing");
 }
 
+/* Without a vDSO, the host's clock costs a system call. So the time stamp counter extrapolates from
+ * the last reading, but only briefly: that bounds the error if it jumps or changes its rate. */
 uint64_t timer_now_ns(void)
 {
-    return boot_ns != 0 ? host_now_ns() - boot_ns : 0;
+    static uint64_t read_ns, read_cycles, latest_ns;
+    static double ns_per_cycle;
+    if (boot_ns == 0) {
+        return 0;
+    }
+    const uint64_t cycles = __builtin_ia32_rdtsc();
+    double passed_ns = (double)(cycles - read_cycles) * ns_per_cycle;
+    if (passed_ns <= 0 || passed_ns > EXTRAPOLATED_NS_MAX || read_ns < EXTRAPOLATED_NS_MAX) {
+        read_ns = host_now_ns() - boot_ns;
+        read_cycles = cycles;
+        ns_per_cycle = (double)read_ns / (double)(int64_t)(cycles - boot_cycles);
+        passed_ns = 0;
+    }
+    const uint64_t now_ns = read_ns + (uint64_t)passed_ns;
+    latest_ns = now_ns > latest_ns ? now_ns : latest_ns;
+    return latest_ns;
 }
 
 uint64_t timer_wall_clock_ns(void)

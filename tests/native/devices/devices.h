@@ -15,8 +15,8 @@ void nic_open(const struct options *options);
 void serial_open(const struct options *options);
 
 /* disk.c: drivers/disk/disk_kind.h, on a file or an NBD server. The first process executes the
- * transfers in order, while the kernel goes on. Returns the descriptor that is readable when
- * drive_serve has one to execute; -1 without a disk. */
+ * transfers in order, while the kernel goes on, unless the file is in RAM. Returns the descriptor
+ * that is readable when drive_serve has one to execute; -1 without a disk. */
 long drive_open(const struct options *options);
 void drive_serve(void);
 

@@ -1,5 +1,7 @@
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "drivers/disk/disk_kind.h"
@@ -23,6 +25,7 @@ struct completion {
 
 static PERSISTENT long disk = -1;
 static PERSISTENT bool is_nbd;
+static PERSISTENT bool is_in_ram; /* nothing blocks, so the kernel executes the transfers itself */
 static PERSISTENT uint64_t disk_bytes;
 static PERSISTENT int requests[2], completions[2]; /* pipes */
 
@@ -38,6 +41,8 @@ long drive_open(const struct options *options)
     } else if (options->disk[0] != 0) {
         disk = host_require(HOST(open, options->disk, O_RDWR), "open", options->disk);
         disk_bytes = (uint64_t)host_require(HOST(lseek, disk, 0, SEEK_END), "seek", options->disk);
+        struct statfs file_system = {0};
+        is_in_ram = HOST(fstatfs, disk, &file_system) == 0 && file_system.f_type == TMPFS_MAGIC;
     } else {
         return -1;
     }
@@ -62,17 +67,21 @@ static bool execute_on_file(const struct disk_transfer *transfer)
                        0) == (long)transfer->bytes;
 }
 
+static void execute(unsigned slot, const struct disk_transfer *transfer)
+{
+    /* Nothing on that server is durable, so it has no flush. */
+    const bool is_done = is_nbd ? transfer->command == DISK_FLUSH || nbd_transfer(disk, transfer)
+                                : execute_on_file(transfer);
+    const struct completion completion = {slot, is_done ? STATUS_OK : STATUS_IO_ERROR};
+    host_require(HOST(write, completions[WRITE_END], &completion, sizeof completion), "complete",
+                 "a request");
+}
+
 void drive_serve(void)
 {
     struct request request = {0};
     host_require(HOST(read, requests[READ_END], &request, sizeof request), "read", "a request");
-    const struct disk_transfer *transfer = &request.transfer;
-    /* Nothing on that server is durable, so it has no flush. */
-    const bool is_done = is_nbd ? transfer->command == DISK_FLUSH || nbd_transfer(disk, transfer)
-                                : execute_on_file(transfer);
-    const struct completion completion = {request.slot, is_done ? STATUS_OK : STATUS_IO_ERROR};
-    host_require(HOST(write, completions[WRITE_END], &completion, sizeof completion), "complete",
-                 "a request");
+    execute(request.slot, &request.transfer);
 }
 
 /* --- In the kernel --- */
@@ -101,9 +110,13 @@ static enum status file_start(unsigned n, struct disk_shape *shape)
 
 static void file_put(unsigned slot, const struct disk_transfer *transfer)
 {
+    in_flight++;
+    if (is_in_ram) {
+        execute(slot, transfer);
+        return;
+    }
     const struct request request = {slot, *transfer};
     host_require(HOST(write, requests[WRITE_END], &request, sizeof request), "submit", "a request");
-    in_flight++;
 }
 
 static enum status file_take(unsigned *slot, enum status *outcome)

@@ -6,6 +6,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import tempfile
 from unittest import mock
 
 import lab
@@ -80,6 +81,16 @@ class Restart(lab.TestCase):
         words = "last words of the previous boot: boot: the boot configuration"
         wait_until(lambda: log.exists() and words in log.read_text(), "the second boot")
         self.assertIsNone(node.poll())
+
+
+class DiskInRam(lab.TestCase):
+    def test_a_world_on_a_disk_in_ram_outlives_its_node(self):
+        with mock.patch.object(tempfile, "tempdir", "/dev/shm"):
+            cluster = self.cluster(1)
+        cluster.command("shell", "--", "sh", "-c", "echo kept >/tmp/word")
+        cluster.kill(1)
+        cluster.start()
+        self.assertEqual(cluster.command("shell", "--", "cat", "/tmp/word"), "kept\n")
 
 
 class Refusals(lab.TestCase):
