@@ -26,7 +26,7 @@ class Timers(TestCase):
         cluster.kill(3)
         cluster.start_node(3)
         await_causes(cluster, "peer", "peer", "host")
-        wait_until(lambda: "silent leader, because another node is emulated, shares its host"
+        wait_until(lambda: "silent leader, because another node is emulated or shares its host"
                    in cluster.try_command("status").stdout, "status says why")
 
     def test_local_nodes_share_their_host_if_they_outnumber_its_cores(self):
