@@ -10,13 +10,14 @@ import time
 
 import far_end
 import hosts
-from lab import EIDOLON, FAILED, NOT_FOUND, OK
+from lab import DEGRADED, EIDOLON, FAILED, NOT_FOUND, OK
 from processes import Process, wait_for
 from sets import release, slow
 from test_follow import FollowCase, await_level, kinds
 from vault import SMALL
 
 REMOTE = "far:backups/plant"
+RESTORE = ("restore", "copy", "new", "--from", REMOTE, "--clone")
 PLANT = """
 from control import PID, modbus_server, task
 plant, water, pid = modbus_server(502), 0, PID(kp=5, low=0, high=1000)
@@ -54,9 +55,8 @@ class FarCase(FollowCase):
     def fetch(self):
         shutil.rmtree(self.place / "copy", ignore_errors=True)
         shutil.rmtree(self.place / "new", ignore_errors=True)
-        return self.near.run(EIDOLON, "restore", "copy", "new", "--from", REMOTE, "--clone",
-                             *self.secret, cwd=self.place, env=self.environment,
-                             stdin=subprocess.DEVNULL)
+        return self.near.run(EIDOLON, *RESTORE, *self.secret, cwd=self.place,
+                             env=self.environment, stdin=subprocess.DEVNULL)
 
     def far_text(self):
         self.assertExit(self.fetch(), OK, "restored")
@@ -99,6 +99,33 @@ class SftpEnd(FarCase):
         self.await_output("sending everything again")
         self.write("emptied")
         self.assertEqual(self.far_text(), "emptied")
+
+    def test_what_a_slow_deleter_takes_after_the_key_is_sent_again_before_it_counts(self):
+        self.follow()
+        self.write("first")
+        self.assertExit(self.far.rclone("delete", REMOTE, "--include", "key*"), OK)
+        self.await_output("sending everything again")
+        for directory in "segments", "packs":
+            self.write("before")
+            self.assertExit(self.far.rclone("delete", f"{REMOTE}/{directory}"), OK)
+            self.write(directory)
+            self.assertEqual(self.far_text(), directory)
+
+    def test_a_restore_waits_for_a_segment_that_a_later_one_has_overtaken(self):
+        self.follow()
+        for text in "first", "second", "third":
+            self.write(text)
+        self.end()
+        late = sorted(name for name in self.names_there() if name.startswith("segments/"))[-2]
+        self.assertExit(self.far.rclone("deletefile", f"{REMOTE}/{late}"), OK)
+        self.assertExit(self.fetch(), DEGRADED, "not the newest state", late)
+        shutil.rmtree(self.place / "new")
+        with Process(self.near.command(EIDOLON, *RESTORE, *self.secret), cwd=self.place,
+                     env=self.environment) as restore:
+            wait_for(restore, lambda: "on its way" in restore.output(), "it waits")
+            self.assertExit(self.far.rclone("copyto", self.vault / late, f"{REMOTE}/{late}"), OK)
+            self.assertEqual(restore.wait(120), OK, restore.output())
+        self.assertEqual(self.eidolon("get", "copy", "/root/text", "-").stdout, "third")
 
     def test_a_hanging_far_end_is_a_condition_and_the_newest_state_goes_first(self):
         self.follow()

@@ -2,9 +2,12 @@
 
 #include "cluster-sim/command/backup/far/files.h"
 #include "cluster-sim/command/backup/far/rclone.h"
+#include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
 
-enum { BATCH_FILES = 256 };
+enum { BATCH_FILES = 256, LATE_MS = 10000, LATE_PAUSE_MS = 500 };
+
+static bool has_fetched;
 
 static bool fetch_kind(struct rclone_job *job, GHashTable *there, const GPtrArray *names)
 {
@@ -45,8 +48,30 @@ enum outcome far_fetch(const char *remote, const char *repository)
         g_autoptr(GPtrArray) names = far_files_missing(there, here, kind);
         is_ok = fetch_kind(&job, there, names);
     }
+    has_fetched = is_ok;
     return is_ok ? OUTCOME_OK
                  : outcome_fail(OUTCOME_FAILED,
                                 "cannot copy from %s: %s; fix that, then run it again", remote,
                                 job.error);
+}
+
+bool far_fetch_again(const char *name)
+{
+    static uint64_t waited_ms;
+    struct rclone_job job = {.child = 0};
+    const uint64_t began_ms = clock_ms();
+    if (!has_fetched || waited_ms >= LATE_MS) {
+        return false;
+    }
+    if (waited_ms == 0) {
+        progress("waiting up to %u s for %s, which may be on its way", LATE_MS / 1000, name);
+    }
+    sleep_ms(LATE_PAUSE_MS);
+    g_autoptr(GPtrArray) names = g_ptr_array_new_with_free_func(g_free);
+    g_ptr_array_add(names, g_strdup(name));
+    rclone_move(&job, RCLONE_FETCH, names, 0);
+    const bool is_copied = rclone_wait(&job, NULL);
+    (void)is_copied; /* a file that still grows fails, and the caller reads it anyway */
+    waited_ms += clock_ms() - began_ms;
+    return true;
 }

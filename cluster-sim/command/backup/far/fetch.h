@@ -2,10 +2,16 @@
 #ifndef EIDOLON_COMMAND_BACKUP_FAR_FETCH_H
 #define EIDOLON_COMMAND_BACKUP_FAR_FETCH_H
 
+#include <stdbool.h>
+
 #include "cluster-sim/command/base/outcome.h"
 
 /* Add what `repository` lacks, which may be everything, and delete nothing. Needs rclone_open with
  * the same two. If it is interrupted, the next call continues. */
 MUST_CHECK enum outcome far_fetch(const char *remote, const char *repository);
+
+/* Wait a moment for a file whose upload may be under way, and copy it again. False: that is futile,
+ * as nothing was fetched, or these calls have had their ten seconds. */
+bool far_fetch_again(const char *name);
 
 #endif

@@ -19,6 +19,9 @@
 /* Each needs those before it. */
 enum far_kind { FAR_KEY, FAR_PACK, FAR_ROOT, FAR_SEGMENT, FAR_TAKEN, FAR_KINDS };
 
+/* Of the newest segments at a far end, so many may have uploads still under way before them. */
+enum { FAR_SEGMENTS_IN_FLIGHT = 24 };
+
 /* To be listed in this order: a root that is found had its packs before they are listed. */
 enum { FAR_TOP, FAR_BACKUPS, FAR_PACKS, FAR_SEGMENTS, FAR_DIRECTORIES };
 extern const char *const far_directories[FAR_DIRECTORIES];

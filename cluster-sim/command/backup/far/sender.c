@@ -19,30 +19,43 @@ enum {
     BATCH_FILES = 16,
     DELETE_BATCH_FILES = 256,
     RELIST_MS = 3600 * 1000, /* of the roots and the packs */
+    DOUBT_MS = 60000,        /* without a loss; then an emptied far end is trusted again */
+    FAST_LANES = 3,          /* on a far link an upload outlasts a second */
+    FAST_BATCH_FILES = FAR_SEGMENTS_IN_FLIGHT / FAST_LANES,
 };
+
+static_assert(FAR_SEGMENTS_IN_FLIGHT < (int)BACKLOG_SEGMENTS, "a backlog is not awaited");
 
 /* The steps of a plan: first each enum far_kind is sent. */
 enum { DELETE_ROOTS = FAR_KINDS, DELETE_REST, STEPS };
 
+enum role { WATCH = 1, FAST = 2, BULK = 4 };
+
 struct lane {
+    enum role role;
     struct rclone_job job;
-    GHashTable *files; /* that the job moves, or has listed */
+    GHashTable *files;         /* that the job moves, or has listed */
+    GPtrArray *expected;       /* in its listing: they were there when that began */
+    struct follow_point point; /* that ends with its segments */
     uint64_t due_ms;
-    bool has_failed; /* its last job */
 };
 
 static struct {
     const char *remote, *repository;
     unsigned every_ms;
-    struct lane watch, fast, bulk;
+    struct lane watch, fast[FAST_LANES], bulk;
     struct far_news news;
     struct follow_point newest, confirmed; /* `backup` 0: none, as in all points here */
     GHashTable *there;                     /* what the far end is known to have */
-    bool had_keys;                         /* when the top's listing began */
+    unsigned failing;                      /* the roles whose last job has failed */
 
     /* The far end has the changes of newest.stream from segment `begin` to before `end`. */
     uint32_t begin, end;
-    struct follow_point sending, arrived;
+    uint64_t hold_ms;                    /* no segment is sent before */
+    struct follow_point arrived, usable; /* usable: its backup has arrived too */
+
+    uint64_t doubt_ms;            /* when the doubt may end; 0: there is none */
+    struct follow_point examined; /* `usable` when these listings began */
 
     unsigned listed; /* how many of far_directories */
     uint64_t relist_ms;
@@ -63,8 +76,25 @@ static bool is_free(const struct lane *lane)
 
 static void begin_listing(struct lane *lane, unsigned directory)
 {
+    static const enum far_kind kinds[FAR_DIRECTORIES] = {FAR_KEY, FAR_ROOT, FAR_PACK, FAR_SEGMENT};
     g_hash_table_remove_all(lane->files);
+    g_clear_pointer(&lane->expected, g_ptr_array_unref);
+    lane->expected = far_files_missing(far.there, lane->files, kinds[directory]);
     rclone_list(&lane->job, far_directories[directory]);
+}
+
+/* Take the lane's listing as the truth. True: it lacks a file that was there. */
+static bool note_listed(const struct lane *lane)
+{
+    bool has_lost = false;
+    for (unsigned at = 0; at < lane->expected->len; at++) {
+        const char *name = lane->expected->pdata[at];
+        if (far_files_size(lane->files, name) < far_files_size(far.there, name)) {
+            has_lost = g_hash_table_remove(far.there, name);
+        }
+    }
+    far_files_add(far.there, lane->files);
+    return has_lost;
 }
 
 static void begin_moving(struct lane *lane, enum rclone_verb verb, const GPtrArray *names)
@@ -79,25 +109,24 @@ static void begin_moving(struct lane *lane, enum rclone_verb verb, const GPtrArr
     rclone_move(&lane->job, verb, names, total);
 }
 
-/* True: its job has just succeeded. Only the first failure in a row is reported. */
-static bool has_ended(struct lane *lane, bool lists)
+/* Only the first failure in a row is reported. */
+static enum rclone_state poll_lane(struct lane *lane, bool lists)
 {
     const enum rclone_state state = rclone_poll(&lane->job, lists ? lane->files : NULL);
-    const bool was_failing = far.watch.has_failed || far.fast.has_failed || far.bulk.has_failed;
     if (state == RCLONE_FAILED) {
-        lane->due_ms = clock_ms() + RETRY_MS;
-        lane->has_failed = true;
-        far.news.is_unreachable |= lane == &far.watch;
-        if (!was_failing) {
+        if (far.failing == 0) {
             progress("warning: cannot use %s: %s; trying on", far.remote, lane->job.error);
         }
+        lane->due_ms = clock_ms() + RETRY_MS;
+        far.failing |= lane->role;
+        far.news.is_unreachable |= lane->role == WATCH;
     } else if (state == RCLONE_DONE) {
-        lane->has_failed = false;
-        if (was_failing && !far.watch.has_failed && !far.fast.has_failed && !far.bulk.has_failed) {
+        if (far.failing == lane->role) {
             progress("%s works again", far.remote);
         }
+        far.failing &= ~(unsigned)lane->role;
     }
-    return state == RCLONE_DONE;
+    return state;
 }
 
 /* Note the lane's files as present. False: one has vanished here, so rclone may have skipped it. */
@@ -125,11 +154,23 @@ static char *segment_name(uint32_t number)
     return g_strdup(segments_name(far.newest.stream, number, name));
 }
 
+/* Leave the segments before `end` to the bulk lane. */
+static void skip_to(uint32_t end)
+{
+    for (struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        rclone_cancel(&lane->job);
+        lane->point.backup = 0;
+    }
+    far.end = end;
+    far.hold_ms = 0;
+    far.is_planned = false;
+}
+
 static void skip_to_newest_backup(void)
 {
-    rclone_cancel(&far.fast.job);
-    far.begin = far.end = far.newest.first_segment;
-    far.arrived.backup = far.fast.due_ms = 0;
+    skip_to(far.newest.first_segment);
+    far.begin = far.end;
+    far.arrived.backup = 0;
 }
 
 static void skip_backlog(void)
@@ -137,15 +178,13 @@ static void skip_backlog(void)
     if (far.newest.end_segment - far.end > BACKLOG_SEGMENTS) {
         far.news.backlog_stream = far.newest.stream;
         far.news.backlog_first = far.end;
-        far.fast.due_ms = clock_ms() + BACKUP_WAIT_MS;
+        far.hold_ms = clock_ms() + BACKUP_WAIT_MS;
     }
 }
 
 void far_sender_take_bridge(void)
 {
-    far.end = far.newest.end_segment - 1;
-    far.fast.due_ms = 0;
-    far.is_planned = false;
+    skip_to(far.newest.end_segment - 1);
 }
 
 void far_sender_offer(const struct follow_point *point)
@@ -161,31 +200,87 @@ void far_sender_offer(const struct follow_point *point)
     far.is_planned = false;
 }
 
-static void send_segments(void)
+static bool has_arrived(const char *name)
 {
-    const bool was_out = far.fast.has_failed;
-    if (has_ended(&far.fast, false)) {
-        if (note_sent(&far.fast)) {
-            far.end += g_hash_table_size(far.fast.files);
-            far.arrived = far.end == far.sending.end_segment ? far.sending : far.arrived;
-        } else {
-            far.fast.due_ms = clock_ms() + RETRY_MS; /* until a later backup skips it */
+    const uint64_t bytes = far_files_size(far.there, name);
+    return bytes != 0 && bytes >= far_files_local_size(far.repository, name);
+}
+
+/* Uploads end in any order; a segment counts when all before it have arrived. */
+static void count_arrivals(void)
+{
+    for (; far.end < far.newest.end_segment; far.end++) {
+        g_autofree char *name = segment_name(far.end);
+        if (!has_arrived(name)) {
+            break;
         }
-        if (was_out) {
-            skip_backlog();
+    }
+    for (struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        if (lane->point.backup != 0 && lane->point.end_segment <= far.end &&
+            (far.arrived.backup == 0 || lane->point.end_segment > far.arrived.end_segment)) {
+            far.arrived = lane->point;
         }
     }
     if (far.end == far.newest.end_segment) {
         far.arrived = far.newest;
-    } else if (is_free(&far.fast)) {
-        g_autoptr(GPtrArray) names = g_ptr_array_new_with_free_func(g_free);
-        const unsigned most = far.fast.has_failed ? 1 : BATCH_FILES;
-        while (names->len < most && far.end + names->len < far.newest.end_segment) {
-            g_ptr_array_add(names, segment_name(far.end + names->len));
-        }
-        far.sending = far.newest;
-        begin_moving(&far.fast, RCLONE_SEND, names);
     }
+}
+
+static bool is_under_way(const char *name)
+{
+    for (const struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        if (lane->job.child != 0 && g_hash_table_contains(lane->files, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void begin_segments(struct lane *lane, unsigned most)
+{
+    g_autoptr(GPtrArray) names = g_ptr_array_new_with_free_func(g_free);
+    const uint32_t end = MIN(far.newest.end_segment, far.end + FAR_SEGMENTS_IN_FLIGHT);
+    for (uint32_t number = far.end; number < end && names->len < most; number++) {
+        g_autofree char *name = segment_name(number);
+        if (!has_arrived(name) && !is_under_way(name)) {
+            g_ptr_array_add(names, g_steal_pointer(&name));
+        }
+    }
+    if (names->len != 0) {
+        lane->point = far.newest;
+        begin_moving(lane, RCLONE_SEND, names);
+    }
+}
+
+static void send_segments(void)
+{
+    const bool was_out = (far.failing & FAST) != 0;
+    for (struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        if (poll_lane(lane, false) == RCLONE_DONE && !note_sent(lane)) {
+            far.hold_ms = clock_ms() + RETRY_MS; /* until a later backup skips it */
+        }
+    }
+    const bool is_out = (far.failing & FAST) != 0;
+    count_arrivals();
+    if (was_out && !is_out) {
+        skip_backlog();
+    }
+    for (struct lane *lane = far.fast; lane < far.fast + (is_out ? 1 : FAST_LANES); lane++) {
+        if (is_free(lane) && clock_ms() >= far.hold_ms) {
+            begin_segments(lane, is_out ? 1 : FAST_BATCH_FILES);
+        }
+    }
+}
+
+/* Whoever empties a far end may still be at it, and delete what is sent again. So for a while
+ * only listings confirm a point. */
+static void begin_doubt(void)
+{
+    far.doubt_ms = UINT64_MAX;
+    far.base.backup = far.usable.backup = far.examined.backup = far.confirmed.backup = 0;
+    skip_to_newest_backup();
+    count_arrivals();
+    skip_backlog();
 }
 
 /* --- All other files --- */
@@ -243,22 +338,29 @@ static void make_plan(void)
     far.is_planned = true;
 }
 
-/* For g_hash_table_foreach_remove: does the bulk lane's listing lack it? */
-static gboolean is_lost(void *name, void *bytes, void *directory)
+/* All listings have shown no loss. */
+static void lessen_doubt(void)
 {
-    return g_str_has_prefix(name, directory) &&
-           far_files_size(far.bulk.files, name) < GPOINTER_TO_SIZE(bytes);
+    if (far.examined.backup != 0) {
+        far.confirmed = far.examined;
+        far.doubt_ms = MIN(far.doubt_ms, clock_ms() + DOUBT_MS);
+        far.doubt_ms = clock_ms() < far.doubt_ms ? far.doubt_ms : 0;
+    }
+    far.bulk.due_ms = clock_ms() + far.every_ms / 2;
 }
 
 static void take_listing(void)
 {
-    g_autofree char *directory = g_strconcat(far_directories[far.listed], "/", NULL);
-    if (far.listed != FAR_SEGMENTS &&
-        g_hash_table_foreach_remove(far.there, is_lost, directory) != 0) {
-        progress("warning: %s has lost files in %s; sending them again", far.remote, directory);
-        far.base.backup = far.confirmed.backup = 0;
+    if (note_listed(&far.bulk)) {
+        progress("warning: %s has lost files in %s; sending them again", far.remote,
+                 far_directories[far.listed]);
+        far.base.backup = far.usable.backup = far.confirmed.backup = 0;
+        if (far.doubt_ms != 0 || far.listed == FAR_SEGMENTS) {
+            begin_doubt();
+        }
+    } else if (far.doubt_ms != 0 && far.listed == FAR_SEGMENTS) {
+        lessen_doubt();
     }
-    far_files_add(far.there, far.bulk.files);
     far.knows_segments |= far.listed++ == FAR_SEGMENTS;
     far.relist_ms = clock_ms() + RELIST_MS;
     far.is_planned = false;
@@ -302,6 +404,10 @@ static void begin_step(void)
     if (has_backups && !far.knows_segments) { /* a long list, so after the newest state */
         far.step = STEPS;
         begin_listing(&far.bulk, FAR_SEGMENTS);
+    } else if (has_backups && far.doubt_ms != 0) {
+        far.examined = far.usable;
+        far.listed = FAR_BACKUPS;
+        far.knows_segments = false;
     } else if (far.step == STEPS) {
         far.is_planned = empty_journal();
     } else if (far.step < DELETE_ROOTS || has_base) {
@@ -315,7 +421,7 @@ static void begin_step(void)
 
 static void send_rest(void)
 {
-    if (has_ended(&far.bulk, far.step == STEPS)) {
+    if (poll_lane(&far.bulk, far.step == STEPS) == RCLONE_DONE) {
         (far.step == STEPS ? take_listing : take_batch)();
     }
     if (!is_free(&far.bulk) || far.listed == FAR_TOP) {
@@ -347,31 +453,22 @@ static void start_over(void)
     progress("warning: %s has lost the repository's key; sending everything again", far.remote);
     rclone_cancel(&far.bulk.job);
     g_hash_table_remove_all(far.there);
+    far_files_add(far.there, far.watch.files);
     far.listed = FAR_TOP;
-    far.knows_segments = far.is_planned = false;
-    far.base.backup = far.confirmed.backup = 0;
-    skip_to_newest_backup();
-    skip_backlog();
-}
-
-static bool lacks_keys(GHashTable *from, GHashTable *to)
-{
-    g_autoptr(GPtrArray) keys = far_files_missing(from, to, FAR_KEY);
-    return keys->len != 0;
+    far.knows_segments = false;
+    begin_doubt();
 }
 
 static void watch_top(void)
 {
-    if (has_ended(&far.watch, true)) {
+    if (poll_lane(&far.watch, true) == RCLONE_DONE) {
         far.news.top = far.watch.files;
-        if (far.had_keys && lacks_keys(far.there, far.watch.files)) {
+        if (note_listed(&far.watch)) {
             start_over();
         }
-        far_files_add(far.there, far.watch.files);
         far.listed = MAX(far.listed, FAR_BACKUPS);
     } else if (is_free(&far.watch)) {
         far.watch.due_ms = clock_ms() + far.every_ms;
-        far.had_keys = far.is_planned && far.plan[FAR_KEY]->len == 0;
         begin_listing(&far.watch, FAR_TOP);
     }
 }
@@ -384,9 +481,11 @@ enum outcome far_sender_start(const char *remote, const char *repository, unsign
     far.repository = repository;
     far.every_ms = every_ms;
     far.there = far_files_new();
-    far.watch.files = far_files_new();
-    far.fast.files = far_files_new();
-    far.bulk.files = far_files_new();
+    far.watch = (struct lane){.role = WATCH, .files = far_files_new()};
+    far.bulk = (struct lane){.role = BULK, .files = far_files_new()};
+    for (struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        *lane = (struct lane){.role = FAST, .files = far_files_new()};
+    }
     for (unsigned step = 0; step < STEPS; step++) {
         far.plan[step] = g_ptr_array_new_with_free_func(g_free);
     }
@@ -409,9 +508,15 @@ struct far_news far_sender_round(void)
     const struct follow_point *base = &far.base, *arrived = &far.arrived;
     if (base->backup != 0 && arrived->backup != 0 && base->stream == arrived->stream &&
         far.begin <= base->first_segment && base->first_segment <= arrived->end_segment) {
-        far.confirmed = *arrived;
+        far.usable = *arrived;
+    }
+    if (far.doubt_ms == 0) {
+        far.confirmed = far.usable;
     }
     far.news.confirmed = far.confirmed.backup != 0 ? &far.confirmed : NULL;
-    far.news.is_busy = (far.watch.job.child | far.fast.job.child | far.bulk.job.child) != 0;
+    far.news.is_busy = (far.watch.job.child | far.bulk.job.child) != 0 || far.doubt_ms != 0;
+    for (const struct lane *lane = far.fast; lane < far.fast + FAST_LANES; lane++) {
+        far.news.is_busy |= lane->job.child != 0;
+    }
     return far.news;
 }

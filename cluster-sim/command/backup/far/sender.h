@@ -1,14 +1,16 @@
 /* `backup --follow --to`: keeps a far copy of a repository. No call waits for the far end.
  *
- * Three jobs (rclone.h) run side by side. One sends the newest segments, in order. One sends all
- * else, and deletes. One lists the top directory, which shows a take-over and an emptied far end.
+ * Jobs (rclone.h) run side by side. Three send the newest segments. One sends all else, and
+ * deletes. One lists the top directory, which shows a take-over and an emptied far end.
  *
  * 1. A point is confirmed when the far end has a backup of its stream, and all changes between.
  * 2. A root is sent after all packs, and deleted before them.
  * 3. A file is deleted only if the journal REPOSITORY_PRUNED names it, and after the far end has
  *    everything that the repository had then.
  * 4. After an outage a bridge (repository/format.h) or a backup replaces the backlog,
- *    which is sent last. */
+ *    which is sent last.
+ * 5. After the far end was emptied, a point is confirmed only by listings that began after it had
+ *    arrived, until a minute has shown no further loss. The backlog waits meanwhile. */
 #ifndef EIDOLON_COMMAND_BACKUP_FAR_SENDER_H
 #define EIDOLON_COMMAND_BACKUP_FAR_SENDER_H
 

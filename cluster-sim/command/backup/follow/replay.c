@@ -1,5 +1,7 @@
 #include "cluster-sim/command/backup/follow/replay.h"
 
+#include "cluster-sim/command/backup/far/fetch.h"
+#include "cluster-sim/command/backup/far/files.h"
 #include "cluster-sim/command/backup/repository/segments.h"
 #include "cluster-sim/command/base/timestamp.h"
 
@@ -17,6 +19,21 @@ static enum outcome refuse(const struct replay *replay, const struct catalog_ent
                         command_name(), replay->repository->shown, entry->id, when);
 }
 
+/* A far end that is in use has gaps and partial files among its last segments. */
+static bool read_or_await(const struct replay *replay, const struct catalog_entry *entry,
+                          uint32_t number, struct segment *segment)
+{
+    char name[REPOSITORY_NAME_BYTES];
+    const bool may_be_late = number == replay->end && number < entry->segment_end &&
+                             entry->segment_end - number <= FAR_SEGMENTS_IN_FLIGHT;
+    while (!segments_read(replay->repository, replay->stream, number, segment)) {
+        if (!may_be_late || !far_fetch_again(segments_name(replay->stream, number, name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Items hold new bytes, so a segment applies to any state from the epochs that it spans. */
 enum outcome replay_open(struct replay *replay, struct repository *repository,
                          const struct catalog_entry *entry, uint64_t until_s,
@@ -31,7 +48,7 @@ enum outcome replay_open(struct replay *replay, struct repository *repository,
          number == replay->end ||
          (number < entry->segment_end && number - replay->end <= BRIDGE_SEGMENTS_MAX);
          number++) {
-        if (!segments_read(repository, replay->stream, number, &segment)) {
+        if (!read_or_await(replay, entry, number, &segment)) {
             missing++;
             continue;
         }
