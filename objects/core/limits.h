@@ -12,6 +12,8 @@
 
 /* A woken thread goes before others until it has used so much of their time: half a slice. */
 #define THREAD_LIGHT_US 5000u
+/* Threads hand over for so long after a poll. Not all its work says when it is due. */
+#define THREAD_HAND_OVER_NS 1000000u
 
 /* Sessions: enough for a team at work; each has a fixed block of static memory (terminal, replay). */
 #define SESSIONS_MAX 32

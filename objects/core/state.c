@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "include/abi/abi.h"
 #include "objects/core/console.h"
 
 /* A queue of blocks, linked through their first words. */
@@ -38,24 +39,57 @@ static uint64_t aligned(uint64_t bytes)
     return (bytes + STATE_ALIGNMENT - 1) / STATE_ALIGNMENT * STATE_ALIGNMENT;
 }
 
-/* One allocation has a longer table, and the new variables behind it. */
+static uint64_t bytes_of(uint64_t slot)
+{
+    return aligned(slot & ~STATE_SLOT_HOT);
+}
+
+/* The order of variables in an allocation. */
+enum rank { RANK_HOT, RANK_HOT_AND_LARGE, RANK_COLD, RANKS };
+
+static enum rank rank_of(uint64_t slot)
+{
+    if ((slot & STATE_SLOT_HOT) == 0)
+        return RANK_COLD;
+    return bytes_of(slot) < ABI_PAGE_BYTES ? RANK_HOT : RANK_HOT_AND_LARGE;
+}
+
+static bool needs_place(const struct state_code *code, size_t index)
+{
+    if (index >= variable_count)
+        return true;
+    for (size_t added = variable_count; added < code->slot_count; added++) {
+        if ((code->slots[added] & code->slots[index] & STATE_SLOT_HOT) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* One allocation has the variables that are new or move, and a longer table behind them. */
 static bool add_variables(const struct state_code *code)
 {
     if (code->slot_count <= variable_count)
         return true;
-    uint64_t table_bytes = aligned(code->slot_count * sizeof *state_variables), bytes = table_bytes;
-    for (size_t i = variable_count; i < code->slot_count; i++)
-        bytes += aligned(code->slots[i]);
-    void **table = code->allocate(bytes);
-    if (table == NULL)
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < code->slot_count; i++)
+        bytes += needs_place(code, i) ? bytes_of(code->slots[i]) : 0;
+    uint8_t *next = code->allocate(bytes + aligned(code->slot_count * sizeof *state_variables));
+    if (next == NULL)
         return false;
+    void **table = (void *)(next + bytes);
     for (size_t i = 0; i < variable_count; i++)
         table[i] = state_variables[i];
-    uint8_t *next = (uint8_t *)table + table_bytes;
-    for (; variable_count < code->slot_count; variable_count++) {
-        table[variable_count] = next;
-        next += aligned(code->slots[variable_count]);
+    for (enum rank rank = 0; rank < RANKS; rank++) {
+        for (size_t i = 0; i < code->slot_count; i++) {
+            if (rank_of(code->slots[i]) != rank || !needs_place(code, i))
+                continue;
+            if (i < variable_count)
+                memcpy(next, table[i], bytes_of(code->slots[i]));
+            table[i] = next;
+            next += bytes_of(code->slots[i]);
+        }
     }
+    variable_count = code->slot_count;
     state_variables = table;
     return true;
 }

@@ -15,22 +15,29 @@
  * STATE(counts)[7]++ uses it. It begins as zeros, is aligned to STATE_ALIGNMENT and never moves. It
  * exists once state_adopt has returned, and in a conversion's `apply`.
  *
+ * STATE_HOT_VARIABLE is for one that each request changes. These share a page, the large ones last.
+ * All of them move at an update that adds one, so the state must have no pointer into any.
+ *
  * `name` itself is a constant with the size: a slot. Its index leads to the variable's address. */
 #if __STDC_HOSTED__ /* unit tests, which have no linker script */
-#define STATE_VARIABLE(type, name) static __typeof__(type) name
+#define STATE_SLOT(type, name, flags) static __typeof__(type) name
 #define STATE(name) (name)
 #else
-#define STATE_VARIABLE(type, name) \
-    static const union {           \
-        uint64_t bytes;            \
-        __typeof__(type) *typed;   \
-    } name __attribute__((section(".slots." #name))) = {sizeof(type)}
+#define STATE_SLOT(type, name, flags) \
+    static const union {              \
+        uint64_t bytes;               \
+        __typeof__(type) *typed;      \
+    } name __attribute__((section(".slots." #name))) = {sizeof(type) | (flags)}
 #define STATE(name)              \
     (*(__typeof__((name).typed)) \
          state_variables[((uintptr_t) & (name) - (uintptr_t)state_slots) / sizeof *state_slots])
 #endif
 
+#define STATE_VARIABLE(type, name) STATE_SLOT(type, name, 0)
+#define STATE_HOT_VARIABLE(type, name) STATE_SLOT(type, name, STATE_SLOT_HOT)
+
 #define STATE_ALIGNMENT 64
+#define STATE_SLOT_HOT (1ull << 63)
 
 extern const uint64_t state_slots[]; /* from the linker; 0: that variable was removed */
 extern void **state_variables;

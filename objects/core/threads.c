@@ -29,7 +29,7 @@ static uint64_t parked_due_ns; /* no parked thread's deadline is before it */
 static uint32_t any_events;   /* how often threads_any_event came. Wraps */
 static uint64_t first_due_ns; /* the nearest deadline of parked real-time threads; 0: not known */
 static uintptr_t scheduler_stack_pointer;
-static uint64_t next_deadline_ns = ABI_NEVER; /* of parked threads and of the poll hook, as of the last scheduling round */
+static uint64_t round_due_ns; /* the nearest deadline of parked threads and of the poll hook */
 static const struct threads_hooks *hooks;
 static uint64_t resumed_seen;
 static uint32_t credited_us; /* to every thread. Wraps */
@@ -235,17 +235,22 @@ bool threads_await_pages(void)
     return arrivals.is_awaited || (arrivals.has_woken && threads_first_waiting() != NULL);
 }
 
+/* Whether the scheduler has work besides threads and deadlines. */
+static bool round_is_due(void)
+{
+    return abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due() ||
+           threads_commit_epoch != 0 || arrivals.is_awaited;
+}
+
 bool thread_yield_is_due(void)
 {
-    if (threads_have_runnable() || abi_frame_waits() || abi_info()->resumed != resumed_seen || hooks->poll_is_due())
-        return true;
-    return threads_commit_epoch != 0 || arrivals.is_awaited ||
-           (next_deadline_ns != ABI_NEVER && abi_clock() >= next_deadline_ns);
+    return threads_have_runnable() || round_is_due() ||
+           (round_due_ns != ABI_NEVER && abi_clock() >= round_due_ns);
 }
 
 uint64_t threads_idle_until_ns(void)
 {
-    return thread_yield_is_due() || abi_transmit_room() < ABI_FRAME_SLOTS_LOW ? 0 : next_deadline_ns;
+    return thread_yield_is_due() || abi_transmit_room() < ABI_FRAME_SLOTS_LOW ? 0 : round_due_ns;
 }
 
 bool thread_park(const void *awaited, uint64_t deadline_ns)
@@ -443,13 +448,13 @@ uint32_t threads_turns;
 const struct thread *threads_observer;
 
 /* Returns the time at its end. */
-static uint64_t run(struct thread *thread)
+static uint64_t run(struct thread *thread, uint64_t began_ns)
 {
     if (thread->holder != NULL)
-        return abi_clock(); /* the release queues it again */
+        return began_ns; /* the release queues it again */
     threads_running = thread;
     threads_turns += thread != threads_observer;
-    hooks->enter(thread);
+    hooks->enter(thread, began_ns);
     thread_switch_stacks(&scheduler_stack_pointer, thread->stack_pointer);
     const uint64_t now_ns = abi_clock();
     hooks->leave(thread, now_ns);
@@ -462,7 +467,7 @@ static uint32_t bounded_us(uint64_t ns)
     return ns < 2000ull * THREAD_LIGHT_US ? (uint32_t)(ns / 1000) + 1 : 2 * THREAD_LIGHT_US;
 }
 
-/* For a round in which it has run. A short one that delayed nobody is free: it changes no page. */
+/* For a turn, and the poll before it. A short one that delayed nobody is free: it changes no page. */
 static void charge(struct thread *thread, uint64_t ns)
 {
     if (threads_first_waiting() == NULL && ns < 1000ull * THREAD_LIGHT_US)
@@ -475,6 +480,38 @@ static void charge(struct thread *thread, uint64_t ns)
         thread->is_light = false;
         if (thread->priority == 0)
             thread_move_behind_equals(thread);
+    }
+}
+
+/* After a turn that began with an empty run queue. With one successor, a round has no choice. */
+static bool may_hand_over(const struct thread *thread, uint64_t now_ns, uint64_t round_ns)
+{
+    const struct thread *woken = threads_first_waiting();
+    if (woken == NULL || woken->next != NULL || woken->awaited == NULL)
+        return false;
+    if (thread->state != THREAD_PARKED || thread->priority != 0 || threads_top_priority() != 0)
+        return false;
+    if (STATE(is_lending) || round_is_due())
+        return false;
+    if (round_due_ns > round_ns + THREAD_HAND_OVER_NS)
+        round_due_ns = round_ns + THREAD_HAND_OVER_NS;
+    if (round_due_ns > parked_due_ns)
+        round_due_ns = parked_due_ns;
+    return now_ns < round_due_ns;
+}
+
+/* Runs `thread`, and those that it hands over to. Returns the time at the end. */
+static uint64_t run_turns(struct thread *thread, uint64_t round_ns)
+{
+    for (uint64_t charged_ns = round_ns, now_ns = abi_clock();; charged_ns = now_ns) {
+        const bool was_alone = !threads_have_runnable();
+        const uint32_t credited_before_us = credited_us;
+        now_ns = run(thread, now_ns);
+        charge(thread, now_ns - charged_ns);
+        if (!was_alone || !may_hand_over(thread, now_ns, round_ns))
+            return now_ns;
+        thread = run_queue_take();
+        thread->repaid_us += credited_us - credited_before_us; /* they compute as one thread */
     }
 }
 
@@ -494,14 +531,13 @@ _Noreturn void threads_run(void)
         wake_for_pages();
         uint64_t thread_due_ns = wake_due(now_ns);
         uint64_t due_ns = poll_due_ns < thread_due_ns ? poll_due_ns : thread_due_ns;
-        if (due_ns != next_deadline_ns)
-            next_deadline_ns = due_ns;
+        if (due_ns != round_due_ns)
+            round_due_ns = due_ns;
         struct thread *thread = run_queue_take();
-        const uint64_t began_ns = now_ns;
         if (thread != NULL) {
-            now_ns = run(thread);
-            charge(thread, now_ns - began_ns);
+            now_ns = run_turns(thread, now_ns);
         } else {
+            const uint64_t began_ns = now_ns;
             wait_in_kernel(due_ns, resumed_seen, off_ns, changes, threads_commit_epoch, crowded);
             now_ns = abi_clock();
             credited_us += bounded_us(now_ns - began_ns);
@@ -520,7 +556,7 @@ bool threads_take_back(void)
         thread_wake(thread);
     struct thread *thread;
     while ((thread = run_queue_take()) != NULL)
-        (void)run(thread);
+        (void)run(thread, abi_clock());
     for (thread = threads_next(NULL); thread != NULL; thread = threads_next(thread)) {
         if (thread->state != THREAD_RESTS)
             return false;
@@ -552,7 +588,7 @@ void threads_take_over(const struct threads_hooks *threads_hooks)
     hooks = threads_hooks;
     threads_running = NULL;
     threads_rest = false;
-    next_deadline_ns = 0;
+    round_due_ns = 0;
     for (struct thread *thread = threads_next(NULL); thread != NULL; thread = threads_next(thread))
         write_canary(thread);
 }

@@ -9,6 +9,9 @@
  * Of the ordinary ones, *light* ones go first. A thread is light from its wake-up until it has used
  * THREAD_LIGHT_US more than it was credited: idle time, and that of threads that are not light.
  *
+ * Each turn follows a poll, with one exception: an ordinary thread that blocks *hands over* to the
+ * one that it has woken, if that is the only runnable one and no frame, output or deadline is due.
+ *
  * Bounds: THREADS_MAX threads in all, and a number of each kind, so that one kind cannot starve another. */
 #ifndef OBJECTS_THREADS_H
 #define OBJECTS_THREADS_H
@@ -74,7 +77,7 @@ struct threads_hooks {
     /* Has the running thread left something for poll to do: output, a deadline that poll does not know yet? Asked often: cheap. */
     bool (*poll_is_due)(void);
     /* Before `thread` runs, and after it stopped running. */
-    void (*enter)(struct thread *thread);
+    void (*enter)(struct thread *thread, uint64_t now_ns);
     void (*leave)(struct thread *thread, uint64_t now_ns);
     /* Something happened to `awaited`, for those who wait for more than one thing. NULL: nobody does. */
     void (*event)(const void *awaited);

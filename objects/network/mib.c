@@ -5,7 +5,7 @@
 #include "objects/core/state.h"
 #include "objects/network/tcp_index.h"
 
-STATE_VARIABLE(struct mib, mib);
+STATE_HOT_VARIABLE(struct mib, mib);
 
 struct mib *mib_counters(void)
 {

@@ -36,7 +36,7 @@ static uint64_t reassembly_last_ns; /* ... and that of datagrams which miss piec
 static uint32_t arp_ticks_wanted;   /* ARP waits for an answer: so many ticks more */
 /* The first tick comes a whole interval after ticks begin. The part of a slow tick that had passed
  * before is counted when they end. */
-STATE_VARIABLE(uint64_t, tcp_uncounted_ns);
+STATE_HOT_VARIABLE(uint64_t, tcp_uncounted_ns);
 
 /* lwIP would start its own timers with these two. What needs ticks is looked at after each round. */
 void sys_timeouts_init(void)

@@ -169,10 +169,10 @@ static uint64_t poll(uint64_t now_ns)
     return earlier(due_ns, earlier(port_due_ns, python_due_ns));
 }
 
-static void enter(struct thread *thread)
+static void enter(struct thread *thread, uint64_t now_ns)
 {
     desktop_note_turn(thread);
-    task_enter(thread);
+    task_enter(thread, now_ns);
     if (history_is_new()) /* it was frozen after this round's poll */
         vdso_update();
 }

@@ -198,14 +198,19 @@ kernel_probe_end:
     .globl entry_stack, entry_memory_end, entry_xsave, entry_keys, entry_undos_seen, entry_watch
     .globl entry_tick_words, entry_fault_words
     .balign 64
-program_rsp: .skip 8
-entry_stack: .skip 8
+    .skip 16
 entry_memory_end: .skip 8
 entry_xsave: .skip 8
 entry_tick_words: .skip 16
 entry_keys: .skip 32
     entry_undos_seen = entry_keys + 8
-    entry_watch = entry_keys + 16
 entry_fault_words: .skip 48
+
+/* These are written at each entry or switch, so they share a page with the small variables. */
+    .section .bss.entry_written, "aw", @nobits
+    .balign 8
+program_rsp: .skip 8
+entry_stack: .skip 8
+entry_watch: .skip 16
 
     .section .note.GNU-stack, "", @progbits

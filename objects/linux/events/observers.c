@@ -88,6 +88,13 @@ void file_await(struct file *file, const void *what, const void *what_too)
         enter_rows(file);
 }
 
+/* A second report then costs less than the mark that prevents it, which changes a page. */
+static bool wakes_one_task_at_most(const struct file *epoll)
+{
+    const struct observer *first = epoll->observers;
+    return first == NULL || (first->next == NULL && first->kind == OBSERVER_TASK);
+}
+
 /* Notification cannot change the observer list, as tasks run later. Epolls may nest a few levels
  * deep (epoll.c); each is notified once. */
 static void report(struct file *file)
@@ -100,7 +107,9 @@ static void report(struct file *file)
             break;
         case OBSERVER_EPOLL:
             epoll = epoll_note_change(observer);
-            if (epoll->reported != events) {
+            if (wakes_one_task_at_most(epoll)) {
+                report(epoll);
+            } else if (epoll->reported != events) {
                 epoll->reported = events;
                 report(epoll);
             }

@@ -24,7 +24,7 @@ struct load_state {
     uint64_t reserved[1];
 };
 
-STATE_VARIABLE(struct load_state, load_state);
+STATE_HOT_VARIABLE(struct load_state, load_state);
 STATE_VARIABLE(struct cpu_times[ABI_CORES_MAX], cpu_times);
 
 struct load_counters *load_counters(void)
@@ -135,7 +135,6 @@ void load_poll(uint64_t now_ns)
     measure_waiting(state, took_ns);
     if (samples > 0)
         add_samples(state, samples);
-    state->counters.switches += state->has_turn;
     state->round_ns = now_ns;
     state->charged_ns = 0;
     state->has_turn = false;
@@ -144,6 +143,7 @@ void load_poll(uint64_t now_ns)
 void load_note_turn(void)
 {
     STATE(load_state).has_turn = true;
+    load_counters()->switches++;
 }
 
 void load_charge(const struct task *task, uint64_t user_ns, uint64_t system_ns)

@@ -89,17 +89,11 @@ struct task *task_of(int id)
 
 /* --- Turns ------------------------------------------------------------------------------------ */
 
-/* Called by the scheduler before a thread runs. */
-void task_enter(struct thread *thread)
+static void begin_turn(struct task *task, uint64_t now_ns)
 {
-    struct task *task = thread->language_state;
-    entry_stack = ((uint64_t)thread->stack + thread->stack_bytes) & ~63ull;
-    shares_note_turn(thread);
-    load_note_turn();
-    if (task == NULL)
-        return;
+    const struct thread *thread = task->thread;
     lending_enter(task);
-    entered_ns = abi_clock();
+    entered_ns = now_ns;
     if (thread->priority != 0) {
         throttle_begin_realtime_turn(task, entered_ns);
         turns_begin(thread, entered_ns, realtime_slice_ns(task));
@@ -108,6 +102,16 @@ void task_enter(struct thread *thread)
     }
     space_enter(task->process->space);
     task_load_bases(task);
+}
+
+/* Called by the scheduler before a thread runs. */
+void task_enter(struct thread *thread, uint64_t now_ns)
+{
+    entry_stack = ((uint64_t)thread->stack + thread->stack_bytes) & ~63ull;
+    shares_note_turn(thread);
+    load_note_turn();
+    if (thread->language_state != NULL)
+        begin_turn(thread->language_state, now_ns);
 }
 
 void task_load_bases(const struct task *task)
@@ -263,7 +267,7 @@ static void task_begin(void *argument)
 {
     struct task *task = argument;
     thread_current()->language_state = task;
-    task_enter(thread_current());
+    begin_turn(task, abi_clock());
     if (threads_rest)
         thread_rest(NULL, REST_PROGRAM);
     signals_deliver(&task->initial_registers, -1);

@@ -157,7 +157,7 @@ void *task_scratch(size_t bytes);
 void task_drop_scratch(struct task *task);
 
 /* The scheduler's hooks: before and after each turn of a thread. */
-void task_enter(struct thread *thread);
+void task_enter(struct thread *thread, uint64_t now_ns);
 void task_leave(struct thread *thread, uint64_t now_ns);
 
 #endif

@@ -42,7 +42,7 @@ struct process_account {
     uint64_t reserved;
 };
 
-STATE_VARIABLE(struct task_account[THREADS_PROGRAM_STATIC], task_accounts);
+STATE_HOT_VARIABLE(struct task_account[THREADS_PROGRAM_STATIC], task_accounts);
 STATE_VARIABLE(struct process_account[PROCESSES_STATIC], process_accounts);
 STATE_VARIABLE(bool[CALLS], call_was_fast);
 

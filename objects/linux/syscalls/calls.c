@@ -1,4 +1,4 @@
-/* Dispatches and counts system calls. */
+/* Dispatches system calls. */
 #include "objects/linux/syscalls/calls.h"
 
 #include <asm-generic/errno.h>
@@ -23,13 +23,17 @@
  * calls; the kernel's tick would come much later. */
 #define CALLS_A_TURN 32
 
-static uint32_t calls_made[CALLS]; /* those that are missing, too */
+static uint32_t calls_made[CALLS]; /* not 0: it was made. A count would change a page each time */
 
 bool calls_traced;
 
 static void take_turns(void)
 {
     static unsigned calls_in_turn;
+    static const struct thread *last_caller;
+    if (last_caller != thread_current())
+        calls_in_turn = 0;
+    last_caller = thread_current();
     const bool has_had_turn = ++calls_in_turn % CALLS_A_TURN == 0;
     if (entry_watch.tick_is_due || (has_had_turn && thread_yield_is_due()) || turns_is_over())
         throttle_yield();
@@ -112,8 +116,11 @@ static bool waits_to_repeat(const struct task *task, struct registers *registers
 static int64_t carry_out(struct task *task, struct registers *registers)
 {
     uint64_t number = registers->rax;
-    if (number < CALLS && calls_made[number]++ == 0 && calls[number].answer == NULL)
-        report_missing(task, number);
+    if (number < CALLS && calls_made[number] == 0) {
+        calls_made[number] = 1;
+        if (calls[number].answer == NULL)
+            report_missing(task, number);
+    }
     throttle_note_call(task, number);
     usage_begin_call(task, number);
     int64_t result;
@@ -160,8 +167,8 @@ void calls_report(void)
     for (unsigned i = 0; i < CALLS; i++) {
         if (calls_made[i] == 0)
             continue;
-        (void)snprintf(line, sizeof line, "call %u %s%s: %u", i, calls_name(i),
-                       calls[i].answer == NULL ? " (missing)" : "", calls_made[i]);
+        (void)snprintf(line, sizeof line, "call %u %s%s", i, calls_name(i),
+                       calls[i].answer == NULL ? " (missing)" : "");
         console_log(line);
     }
 }

@@ -17,7 +17,7 @@ extern const struct call {
     const char *name;
 } calls[CALLS];
 
-/* Write to the log how often each call was made, and each that is missing. */
+/* Write to the log which calls were made, and which of them are missing. */
 void calls_report(void);
 /* The name of a system call, for any number. */
 const char *calls_name(uint64_t number);

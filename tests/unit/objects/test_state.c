@@ -80,9 +80,9 @@ TEST(test_state_variables_stay_in_place_when_more_are_added)
     uint8_t *first = state_variables[0];
     assert_true(adopt(4, slots, 4));
     assert_ptr_equal(state_variables[0], first);
-    assert_true((uint8_t *)state_variables[2] >= (uint8_t *)&state_variables[4]);
+    assert_true((uint8_t *)state_variables[3] + 8 <= (uint8_t *)state_variables);
     assert_true((uint8_t *)state_variables[3] >= (uint8_t *)state_variables[2] + 5000);
-    assert_true((uint8_t *)state_variables[3] + 8 <= arena + arena_used);
+    assert_true((uint8_t *)&state_variables[4] <= arena + arena_used);
     assert_int_equal((uintptr_t)state_variables[3] % STATE_ALIGNMENT, 0);
 }
 
@@ -98,6 +98,26 @@ TEST(test_state_without_memory_is_left_unchanged)
     refuses = false;
     assert_string_equal(applied, "");
     assert_ptr_equal(state_variables, before);
+}
+
+TEST(test_state_hot_variables_move_together_with_their_values_when_one_is_added)
+{
+    const uint64_t slots[] = {
+        1, 0, 5000, 8, 5000 | STATE_SLOT_HOT, 8 | STATE_SLOT_HOT, 8, 8, 8 | STATE_SLOT_HOT};
+    assert_true(adopt(4, slots, 7));
+    uint8_t *large = state_variables[4], *small = state_variables[5], *cold = state_variables[6];
+    large[4999] = 1;
+    small[7] = 2;
+    assert_true(adopt(4, slots, 8));
+    assert_ptr_equal(state_variables[5], small);
+    assert_true(adopt(4, slots, 9));
+    large = state_variables[4];
+    small = state_variables[5];
+    assert_ptr_equal(state_variables[8], small + STATE_ALIGNMENT);
+    assert_ptr_equal(large, small + 2 * STATE_ALIGNMENT);
+    assert_int_equal(large[4999], 1);
+    assert_int_equal(small[7], 2);
+    assert_ptr_equal(state_variables[6], cold);
 }
 
 int main(void)
