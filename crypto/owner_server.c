@@ -32,6 +32,11 @@ enum {
 
 enum slot_state { FREE, OFFER, PROOF, OWNER, MONITOR, GUEST };
 
+struct monitor_key {
+    bool is_set;
+    uint8_t key[IDENTITY_PUBLIC_BYTES];
+};
+
 struct slot {
     enum slot_state state;
     int connection;
@@ -41,6 +46,7 @@ struct slot {
     bool active;           /* bytes were transferred since `since_ns` was set */
     enum slot_state claim; /* from PROOF on: the state after the handshake */
     uint8_t key[IDENTITY_PUBLIC_BYTES];
+    const struct monitor_key *monitor; /* which of the server's it claims, or NULL */
     size_t guest_bytes; /* received; GUEST_BYTES_MAX after its request */
     bool holds_request; /* `request` has not been accepted yet */
     struct owner_event request;
@@ -54,8 +60,7 @@ struct owner_server {
     struct owner_keys owners;
     struct owner_link_config guest_link;
     struct identity guest, pinning_guest;
-    bool has_monitor;
-    uint8_t monitor_key[IDENTITY_PUBLIC_BYTES];
+    struct monitor_key monitor, follow;
     uint64_t owner_source; /* UINT64_MAX: no owner has authenticated yet */
     uint64_t refilled_ns;  /* when the rate limit's token bucket is full again */
     bool due;              /* another poll may make progress */
@@ -165,17 +170,27 @@ void owner_server_set_owners(struct owner_server *server, const struct owner_key
     }
 }
 
-void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key)
+static void set_key(struct owner_server *server, struct monitor_key *monitor, const uint8_t *key)
 {
-    server->has_monitor = public_key != NULL && server->config.monitors_max > 0;
-    if (server->has_monitor) {
-        memcpy(server->monitor_key, public_key, sizeof server->monitor_key);
+    monitor->is_set = key != NULL && server->config.monitors_max > 0;
+    if (monitor->is_set) {
+        memcpy(monitor->key, key, sizeof monitor->key);
     }
     for (unsigned at = 0; at < server->slot_count; at++) {
-        if (server->slots[at].claim == MONITOR) {
+        if (server->slots[at].monitor == monitor) {
             disconnect(server, &server->slots[at]);
         }
     }
+}
+
+void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key)
+{
+    set_key(server, &server->monitor, public_key);
+}
+
+void owner_server_set_follow_key(struct owner_server *server, const uint8_t *public_key)
+{
+    set_key(server, &server->follow, public_key);
 }
 
 /* Sources rank by their number of strangers. Among equals, the owner's ranks lowest. */
@@ -344,10 +359,12 @@ static bool open_link(struct owner_server *server, struct slot *slot)
     memcpy(&offer, slot->handshake, sizeof offer);
     config.monitor = owner_link_is_monitors(slot->handshake);
     if (config.monitor) {
-        if (!server->has_monitor) {
+        const bool follows = server->follow.is_set && handshake_claims(&offer, server->follow.key);
+        slot->monitor = follows ? &server->follow : &server->monitor;
+        if (!slot->monitor->is_set) {
             return false;
         }
-        memcpy(config.peer_public_key, server->monitor_key, sizeof config.peer_public_key);
+        memcpy(config.peer_public_key, slot->monitor->key, sizeof config.peer_public_key);
         slot->claim = MONITOR;
     } else if (server->config.admits_guests && handshake_claims(&offer, server->guest.public_key)) {
         config = server->guest_link;
@@ -428,10 +445,14 @@ static bool offer_request(struct owner_server *server, struct slot *slot)
     if (!owner_link_can_answer_all(slot->link)) {
         return false;
     }
-    if (slot->state == MONITOR &&
+    if (slot->monitor == &server->monitor &&
         (request.data_bytes > 0 || !agent_monitor_may_ask(request.line))) {
         owner_server_answer(server, request.ticket,
                             "error REFUSED this key may only look: status, events and log\n");
+    } else if (slot->monitor == &server->follow &&
+               (request.data_bytes > 0 || !agent_follow_key_may_ask(request.line))) {
+        owner_server_answer(server, request.ticket,
+                            "error REFUSED this key may only look, and follow the log\n");
     } else if (slot->state == GUEST && !agent_guest_may_ask(request.line)) {
         owner_server_answer(server, request.ticket,
                             "error REFUSED a guest may only exchange rosters\n");

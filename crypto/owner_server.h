@@ -12,7 +12,7 @@
  * Handshakes are rate-limited, and served in order of arrival. Bounds are in crypto/limits.h.
  *
  * Not callable from a trap. The transport's callbacks must not call the server. `asked` may call
- * owner_server_answer, owner_server_answer_data and the two setters. */
+ * owner_server_answer, owner_server_answer_data and the setters. */
 #ifndef EIDOLON_CRYPTO_OWNER_SERVER_H
 #define EIDOLON_CRYPTO_OWNER_SERVER_H
 
@@ -52,7 +52,7 @@ struct owner_server_config {
     /* Return true to accept the request, which must then be answered, at once or later. Return
      * false for back-pressure: every poll offers it again, and its connection is not read until it
      * is accepted; after `within_ms` without progress, the connection is closed.
-     * Of a monitor's requests, only those that agent_monitor_may_ask allows arrive here. */
+     * Of a monitor's requests, only those that include/agent/rules.h allows arrive here. */
     bool (*asked)(void *context, const struct owner_request *request);
 };
 
@@ -77,8 +77,10 @@ void owner_server_close(struct owner_server *server);
 /* Replace the owners' keys, and end the connections and handshakes of all others. */
 void owner_server_set_owners(struct owner_server *server, const struct owner_keys *keys);
 
-/* Replace the read-only key (NULL: none), and disconnect all monitors. */
+/* Replace the read-only key (NULL: none), and end the previous one's connections. */
 void owner_server_set_monitor(struct owner_server *server, const uint8_t *public_key);
+/* The same for the follow key. Its clients are monitors that may ask more. */
+void owner_server_set_follow_key(struct owner_server *server, const uint8_t *public_key);
 
 /* Take a new connection. `source` identifies the client's IP address. Does no cryptography. It may
  * close another connection, so the transport needs one more handle than there are slots. */

@@ -61,7 +61,7 @@ enum {
     /* The built-in agent's clients, of about 370 KiB each. */
     AGENT_STRANGERS_MAX = 4,
     AGENT_OWNERS_MAX = 4,
-    AGENT_MONITORS_MAX = 2,
+    AGENT_MONITORS_MAX = 4, /* `backup --follow` has up to three */
     /* A reason why a world was stopped (replicate/node/node.h). */
     FAULT_REASON_BYTES_MAX = 200,
     /* Longest halt or stay in ring 3 without an interrupt: the loop looks round at least once a second, whatever it was told. */

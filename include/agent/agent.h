@@ -26,8 +26,12 @@
  *                     replace the monitor's public key (Ed25519). It may send `status`,
  *                     `roster get`, and `agent status`, `events`, `log`, `members` and `operation`.
  *                     `error STALE` for the last 64 keys that were replaced
+ *   agent follow-key HEX|none
+ *                     the same for the key of `backup --follow`. It may also send what
+ *                     agent_follow_key_may_ask lists (include/agent/rules.h)
  *   agent members     `members generation N monitor HEX|none` and `data BASE64`: the lines
  *                     `node ...` of that roster's settings, which a monitor cannot decrypt.
+ *                     Then `follow-key HEX`, if there is one.
  *                     `error NOT_FOUND` without a roster, or if the node is removed
  *   agent lease NODE, agent release NODE
  *                     hosts only: reserve the right to drain NODE for
@@ -41,6 +45,8 @@
  *                     data. FROM and BYTES are multiples of 4096; BYTES is at most
  *                     OWNER_DATA_BYTES_MAX. There are fewer at the disk's end. A bad sector gives
  *                     fewer or `error IO_ERROR`, and the client then reads single blocks
+ *   agent disk-keys   a struct agent_disk_keys as the reply's data. `error NOT_FOUND` if the node
+ *                     is removed
  *   agent uncache FROM
  *                     drop 1 GiB of that image from the host's page cache
  *   agent lose-disk [keep]

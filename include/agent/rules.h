@@ -16,6 +16,12 @@ struct agent_monitor_keys {
     uint8_t revoked[AGENT_REVOKED_KEYS_MAX][AGENT_KEY_BYTES];
 };
 
+/* The public key of `backup --follow` on another machine. Part of a disk format. */
+struct agent_follow_key {
+    uint64_t has_key;
+    uint8_t key[AGENT_KEY_BYTES];
+};
+
 static inline bool agent_monitor_may_ask(const char *line)
 {
     return strcmp(line, "status") == 0 || strcmp(line, "agent status") == 0 ||
@@ -24,16 +30,26 @@ static inline bool agent_monitor_may_ask(const char *line)
            strcmp(line, "agent members") == 0;
 }
 
+/* Only `site taken` changes the world. */
+static inline bool agent_follow_key_may_ask(const char *line)
+{
+    return agent_monitor_may_ask(line) || strncmp(line, "agent disk ", 11) == 0 ||
+           strcmp(line, "agent disk-keys") == 0 || strcmp(line, "agent settings all") == 0 ||
+           strncmp(line, "keep-checkpoint ", 16) == 0 || strncmp(line, "agent follow ", 13) == 0 ||
+           strcmp(line, "agent backup file") == 0 || strncmp(line, "site ", 5) == 0;
+}
+
 static inline bool agent_guest_may_ask(const char *line)
 {
     return strcmp(line, "agent roster") == 0 || strcmp(line, "agent roster keep") == 0 ||
            strcmp(line, "agent roster propose") == 0;
 }
 
-/* Make `next` the key; NULL: none. False: it was revoked, and nothing changes. */
-static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const uint8_t *next)
+/* Let `next` succeed `current`; either may be NULL. False: it was revoked, and nothing changes. */
+static inline bool agent_keys_succeed(struct agent_monitor_keys *keys, const uint8_t *current,
+                                      const uint8_t *next)
 {
-    if (keys->has_key && next != NULL && memcmp(keys->key, next, AGENT_KEY_BYTES) == 0) {
+    if (current != NULL && next != NULL && memcmp(current, next, AGENT_KEY_BYTES) == 0) {
         return true;
     }
     for (uint32_t at = 0; next != NULL && at < keys->revoked_count; at++) {
@@ -41,14 +57,43 @@ static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const 
             return false;
         }
     }
-    if (keys->has_key) {
+    if (current != NULL) {
         memmove(keys->revoked + 1, keys->revoked, sizeof keys->revoked - AGENT_KEY_BYTES);
-        memcpy(keys->revoked[0], keys->key, AGENT_KEY_BYTES);
+        memcpy(keys->revoked[0], current, AGENT_KEY_BYTES);
         keys->revoked_count += keys->revoked_count < AGENT_REVOKED_KEYS_MAX;
+    }
+    return true;
+}
+
+/* Make `next` the monitor's key; NULL: none. False: as above. */
+static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const uint8_t *next)
+{
+    if (!agent_keys_succeed(keys, keys->has_key ? keys->key : NULL, next)) {
+        return false;
     }
     keys->has_key = next != NULL;
     if (next != NULL) {
         memcpy(keys->key, next, AGENT_KEY_BYTES);
+    }
+    return true;
+}
+
+/* NULL: there is none. */
+static inline const uint8_t *agent_follow_key_of(const struct agent_follow_key *follow)
+{
+    return follow->has_key ? follow->key : NULL;
+}
+
+/* The same for the follow key, which shares the list of revoked ones. */
+static inline bool agent_follow_key_replace(struct agent_monitor_keys *keys,
+                                            struct agent_follow_key *follow, const uint8_t *next)
+{
+    if (!agent_keys_succeed(keys, agent_follow_key_of(follow), next)) {
+        return false;
+    }
+    follow->has_key = next != NULL;
+    if (next != NULL) {
+        memcpy(follow->key, next, AGENT_KEY_BYTES);
     }
     return true;
 }

@@ -67,6 +67,12 @@ static void set_monitor(void *context, const uint8_t *key)
     owner_server_set_monitor(server, key);
 }
 
+static void set_follow_key(void *context, const uint8_t *key)
+{
+    (void)context;
+    owner_server_set_follow_key(server, key);
+}
+
 static void set_keys(void *context, const uint8_t seed[32], const struct owner_keys *owners)
 {
     (void)context;
@@ -120,7 +126,7 @@ static void postpone_retry(void)
 static bool take_request(void *context, const struct owner_request *request)
 {
     (void)context;
-    if (retry_ns != UINT64_MAX && !agent_monitor_may_ask(request->line) &&
+    if (retry_ns != UINT64_MAX && !agent_follow_key_may_ask(request->line) &&
         !agent_guest_may_ask(request->line)) {
         postpone_retry();
     }
@@ -172,6 +178,7 @@ void kernel_agent_create(const struct disk_layout *layout, const void **module, 
         .store_bytes = store_bytes,
         .reply = reply,
         .set_monitor = set_monitor,
+        .set_follow_key = set_follow_key,
         .set_keys = set_keys,
         .roster = roster,
         .manage = manage,
@@ -211,6 +218,7 @@ void kernel_agent_listen(const struct boot_owner_module *module)
     owner_address_start(&module->owner);
     server = owner_port_start(memory, &config, module->owner.port);
     owner_server_set_monitor(server, builtin_agent_monitor(agent));
+    owner_server_set_follow_key(server, builtin_agent_follow_key(agent));
     builtin_agent_admit(agent);
     loop_set_agent(&in_loop);
 }

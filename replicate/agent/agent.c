@@ -55,6 +55,11 @@ const uint8_t *builtin_agent_monitor(const struct builtin_agent *agent)
     return agent->settings.monitor.has_key ? agent->settings.monitor.key : NULL;
 }
 
+const uint8_t *builtin_agent_follow_key(const struct builtin_agent *agent)
+{
+    return agent_follow_key_of(&agent->settings.follow_key);
+}
+
 void builtin_reboot(struct builtin_agent *agent, const char *why)
 {
     if (agent->reboot_why == NULL) {

@@ -22,6 +22,8 @@ const void *builtin_agent_module(const struct builtin_agent *agent, size_t *byte
 
 /* The monitor's public key, or NULL. Later changes go to the platform's `set_monitor`. */
 const uint8_t *builtin_agent_monitor(const struct builtin_agent *agent);
+/* The same for the follow key and `set_follow_key`. */
+const uint8_t *builtin_agent_follow_key(const struct builtin_agent *agent);
 
 /* Call the platform's `set_keys`, as the agent does after each change. */
 void builtin_agent_admit(const struct builtin_agent *agent);

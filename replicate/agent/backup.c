@@ -1,8 +1,10 @@
 /* Lets the owner read the store, and records what is known of backups. */
+#include <sodium.h>
 #include <stdio.h>
 
 #include "include/event.h"
 #include "replicate/agent/handlers.h"
+#include "replicate/agent/member.h"
 
 static uint64_t store_bytes(const struct builtin_agent *agent)
 {
@@ -42,6 +44,17 @@ void builtin_serve_disk(struct builtin_agent *agent, struct builtin_request *req
     const size_t blocks = (request->count - 1) / MACHINE_BLOCK_BYTES + 1;
     builtin_read(agent, data->offset + from, request->data, blocks * MACHINE_BLOCK_BYTES,
                  reply_piece);
+}
+
+void builtin_serve_disk_keys(struct builtin_agent *agent, struct builtin_request *request)
+{
+    static struct agent_disk_keys keys;
+    if (member_disk_keys(&agent->settings.module.parts, &agent->roster.newest, &keys)) {
+        builtin_reply_data(agent, request, &keys, sizeof keys);
+    } else {
+        builtin_reply_error(agent, request, STATUS_NOT_FOUND, MEMBER_NOT_LISTED);
+    }
+    sodium_memzero(&keys, sizeof keys);
 }
 
 /* Without a host there is no page cache to drop. */

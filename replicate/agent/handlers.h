@@ -15,9 +15,10 @@ bool builtin_node_answers(struct builtin_agent *agent, const char *line, const c
 
 /* monitoring.c */
 builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_members, builtin_serve_monitor;
+builtin_step builtin_serve_follow_key;
 
 /* backup.c */
-builtin_step builtin_serve_disk, builtin_serve_uncache, builtin_serve_backup,
+builtin_step builtin_serve_disk, builtin_serve_disk_keys, builtin_serve_uncache, builtin_serve_backup,
     builtin_serve_backup_file, builtin_serve_follow;
 
 /* configuration.c */

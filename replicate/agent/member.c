@@ -124,16 +124,44 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
     return true;
 }
 
+static bool open_secrets(const struct boot_config *config, const struct roster *roster,
+                         struct roster_secrets *out)
+{
+    struct identity identity;
+    identity_from_seed(&identity, config->identity_seed);
+    const enum status status = roster_open_as_node(roster, config->node_number, &identity, out);
+    identity_wipe(&identity);
+    return status == STATUS_OK;
+}
+
+bool member_disk_keys(const struct boot_owner_module *module, const struct roster *roster,
+                      struct agent_disk_keys *out)
+{
+    struct roster_secrets secrets;
+    *out = (struct agent_disk_keys){.config = module->config, .ssh = module->ssh};
+    sodium_memzero(out->config.identity_seed, sizeof out->config.identity_seed);
+    out->config.checksum = 0; /* it would reveal 64 bits of the seed */
+    if (roster->head.generation == 0) {
+        return true;
+    }
+    if (!open_secrets(&module->config, roster, &secrets)) {
+        return false;
+    }
+    out->count = roster->head.key_count;
+    memcpy(out->keys, secrets.keys, sizeof out->keys);
+    memcpy(out->ssh.host_seed, secrets.ssh_host_seed, sizeof out->ssh.host_seed);
+    out->ssh.checksum = boot_ssh_checksum(&out->ssh);
+    sodium_memzero(&secrets, sizeof secrets);
+    return true;
+}
+
 /* Returns their length. 0: the node cannot decrypt the roster. */
 static size_t read_node_lines(const struct boot_config *config, const struct roster *roster,
                               char lines[ROSTER_SETTINGS_BYTES])
 {
     struct roster_secrets secrets;
-    struct identity identity;
     size_t used = 0;
-    identity_from_seed(&identity, config->identity_seed);
-    const bool is_open =
-        roster_open_as_node(roster, config->node_number, &identity, &secrets) == STATUS_OK;
+    const bool is_open = open_secrets(config, roster, &secrets);
     for (const char *line = is_open ? secrets.settings : ""; *line != '\0';) {
         const char *end = strchr(line, '\n');
         const size_t bytes = end != NULL ? (size_t)(end + 1 - line) : strlen(line);
@@ -143,19 +171,19 @@ static size_t read_node_lines(const struct boot_config *config, const struct ros
         }
         line += bytes;
     }
-    identity_wipe(&identity);
     sodium_memzero(&secrets, sizeof secrets);
     return used;
 }
 
 void member_list(const struct boot_config *config, const struct roster *roster,
-                 const struct agent_monitor_keys *monitor, char reply[MEMBER_LIST_BYTES])
+                 const struct agent_monitor_keys *monitor, const struct agent_follow_key *follow,
+                 char reply[MEMBER_LIST_BYTES])
 {
     char lines[ROSTER_SETTINGS_BYTES], key[2 * AGENT_KEY_BYTES + 1] = "none";
     char data[sodium_base64_ENCODED_LEN(sizeof lines, sodium_base64_VARIANT_ORIGINAL)];
     const size_t bytes = read_node_lines(config, roster, lines);
     if (bytes == 0) {
-        (void)snprintf(reply, MEMBER_LIST_BYTES, "error NOT_FOUND no roster has this node\n");
+        (void)snprintf(reply, MEMBER_LIST_BYTES, "error NOT_FOUND " MEMBER_NOT_LISTED "\n");
         return;
     }
     if (monitor->has_key) {
@@ -163,8 +191,13 @@ void member_list(const struct boot_config *config, const struct roster *roster,
     }
     sodium_bin2base64(data, sizeof data, (const uint8_t *)lines, bytes,
                       sodium_base64_VARIANT_ORIGINAL);
-    (void)snprintf(reply, MEMBER_LIST_BYTES, "members generation %llu monitor %s\ndata %s\nok\n",
-                   (unsigned long long)roster->head.generation, key, data);
+    int used = snprintf(reply, MEMBER_LIST_BYTES, "members generation %llu monitor %s\ndata %s\n",
+                        (unsigned long long)roster->head.generation, key, data);
+    if (follow->has_key) {
+        sodium_bin2hex(key, sizeof key, follow->key, sizeof follow->key);
+        used += snprintf(reply + used, MEMBER_LIST_BYTES - (size_t)used, "follow-key %s\n", key);
+    }
+    (void)snprintf(reply + used, MEMBER_LIST_BYTES - (size_t)used, "ok\n");
 }
 
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32])

@@ -7,12 +7,14 @@
 
 #include "crypto/owner_server.h"
 #include "crypto/roster.h"
+#include "include/agent/disk_keys.h"
 #include "include/agent/operation.h"
 #include "include/agent/rules.h"
 #include "include/agent/settings.h"
 #include "include/disk/boot_owner.h"
 
 #define MEMBER_REMOVED "it was removed from the cluster, or replaced"
+#define MEMBER_NOT_LISTED "no roster has this node"
 #define MEMBER_OTHER_HOLDER "another command holds the operation, or none"
 
 uint64_t member_config_checksum(const struct boot_config *config);
@@ -41,7 +43,12 @@ bool member_follow(struct boot_config *config, const struct roster *roster,
 /* The whole reply to `agent members`. */
 enum { MEMBER_LIST_BYTES = 2 * ROSTER_SETTINGS_BYTES };
 void member_list(const struct boot_config *config, const struct roster *roster,
-                 const struct agent_monitor_keys *monitor, char reply[MEMBER_LIST_BYTES]);
+                 const struct agent_monitor_keys *monitor, const struct agent_follow_key *follow,
+                 char reply[MEMBER_LIST_BYTES]);
+
+/* For `agent disk-keys`. The caller wipes *out. False: the node cannot decrypt the roster. */
+MUST_CHECK bool member_disk_keys(const struct boot_owner_module *module,
+                                 const struct roster *roster, struct agent_disk_keys *out);
 
 /* The administrators, and `proposer` unless that is zeros. */
 struct owner_keys member_owners(const struct roster_head *head, const uint8_t proposer[32]);

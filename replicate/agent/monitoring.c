@@ -1,4 +1,4 @@
-/* Serves the log, the events, the members and the monitor's key. */
+/* Serves the log, the events, the members, the monitor's key and the follow key. */
 #include <string.h>
 
 #include "include/agent/agent.h"
@@ -95,13 +95,13 @@ void builtin_serve_events(struct builtin_agent *agent, struct builtin_request *r
     builtin_reply_ok(agent, request);
 }
 
-/* --- The monitor's key --- */
+/* --- Restricted keys --- */
 
 void builtin_serve_members(struct builtin_agent *agent, struct builtin_request *request)
 {
     char reply[MEMBER_LIST_BYTES];
     member_list(&agent->settings.module.config, &agent->roster.newest, &agent->settings.monitor,
-                reply);
+                &agent->settings.follow_key, reply);
     agent->platform->reply(agent->platform->context, request->ticket, reply, NULL, 0);
 }
 
@@ -111,16 +111,33 @@ static void apply_monitor(struct builtin_agent *agent, struct builtin_request *r
     builtin_reply_ok(agent, request);
 }
 
+static void apply_follow_key(struct builtin_agent *agent, struct builtin_request *request)
+{
+    agent->platform->set_follow_key(agent->platform->context, builtin_agent_follow_key(agent));
+    builtin_reply_ok(agent, request);
+}
+
+static void replace_key(struct builtin_agent *agent, struct builtin_request *request, bool follows)
+{
+    struct builtin_settings *draft = builtin_settings_edit(agent);
+    uint8_t key[AGENT_KEY_BYTES];
+    const uint8_t *next = strcmp(request->arguments, "none") == 0 ? NULL : key;
+    if (next != NULL && !builtin_parse_hex(request->arguments, key, sizeof key)) {
+        builtin_reply_error(agent, request, STATUS_INVALID, "a key has 64 hexadecimal digits");
+    } else if (follows ? agent_follow_key_replace(&draft->monitor, &draft->follow_key, next)
+                       : agent_monitor_replace(&draft->monitor, next)) {
+        builtin_settings_save(agent, request, follows ? apply_follow_key : apply_monitor);
+    } else {
+        builtin_reply_error(agent, request, STATUS_STALE, "that key was revoked");
+    }
+}
+
 void builtin_serve_monitor(struct builtin_agent *agent, struct builtin_request *request)
 {
-    struct agent_monitor_keys *keys = &builtin_settings_edit(agent)->monitor;
-    const bool is_none = strcmp(request->arguments, "none") == 0;
-    uint8_t key[AGENT_KEY_BYTES];
-    if (!is_none && !builtin_parse_hex(request->arguments, key, sizeof key)) {
-        builtin_reply_error(agent, request, STATUS_INVALID, "a key has 64 hexadecimal digits");
-    } else if (!agent_monitor_replace(keys, is_none ? NULL : key)) {
-        builtin_reply_error(agent, request, STATUS_STALE, "that key was revoked");
-    } else {
-        builtin_settings_save(agent, request, apply_monitor);
-    }
+    replace_key(agent, request, false);
+}
+
+void builtin_serve_follow_key(struct builtin_agent *agent, struct builtin_request *request)
+{
+    replace_key(agent, request, true);
 }

@@ -41,6 +41,7 @@ struct builtin_platform {
     void (*reply)(void *context, uint64_t ticket, const char *text, const void *data, size_t bytes);
     /* Replace the monitor's public key, and close the previous one's connections. NULL: none. */
     void (*set_monitor)(void *context, const uint8_t *key);
+    void (*set_follow_key)(void *context, const uint8_t *key); /* likewise */
     /* Replace the server's identity and its owners, and close the connections of former ones. */
     void (*set_keys)(void *context, const uint8_t seed[32], const struct owner_keys *owners);
 

@@ -85,7 +85,8 @@ struct builtin_settings {
     struct agent_seeds seeds;
     uint64_t files_only_ms; /* equals backup_ms while all backups were single files */
     struct agent_operation operation;
-    uint8_t reserved[816];
+    struct agent_follow_key follow_key;
+    uint8_t reserved[776];
 };
 
 /* The trailers of `module` and of the staged bundle, or zeros. They need no encryption. */

@@ -219,13 +219,15 @@ static void pass_line(struct agent *agent, uint64_t ticket, const char *line, ui
     }
 }
 
-static void load_monitor_keys(struct agent_monitor_keys *keys)
+static void load_keys(struct agent_monitor_keys *keys, struct agent_follow_key *follow)
 {
     char text[sizeof keys->revoked + 1];
     size_t bytes = 0;
     *keys = (struct agent_monitor_keys){0};
     keys->has_key = file_read(NODE_DIRECTORY_MONITOR, text, sizeof text, NULL) == 0 &&
                     parse_hex(text, keys->key, sizeof keys->key);
+    follow->has_key = file_read(NODE_DIRECTORY_FOLLOW, text, sizeof text, NULL) == 0 &&
+                      parse_hex(text, follow->key, sizeof follow->key);
     if (file_read(NODE_DIRECTORY_REVOKED, text, sizeof text, &bytes) == 0) {
         keys->revoked_count = (uint32_t)(bytes / sizeof keys->key);
         memcpy(keys->revoked, text, bytes);
@@ -233,7 +235,7 @@ static void load_monitor_keys(struct agent_monitor_keys *keys)
 }
 
 /* The key is stored in the directory, so it survives a restart of the agent. */
-static const char *take_monitor(struct agent *agent, const char *text)
+static const char *take_key(struct agent *agent, const char *text, bool follows)
 {
     uint8_t key[IDENTITY_PUBLIC_BYTES];
     bool none = strcmp(text, "none") == 0;
@@ -241,32 +243,51 @@ static const char *take_monitor(struct agent *agent, const char *text)
         return "error INVALID a key has 64 hexadecimal digits\n";
     }
     struct agent_monitor_keys keys;
-    load_monitor_keys(&keys);
-    if (!agent_monitor_replace(&keys, none ? NULL : key)) {
+    struct agent_follow_key follow;
+    const uint8_t *next = none ? NULL : key;
+    load_keys(&keys, &follow);
+    if (follows ? !agent_follow_key_replace(&keys, &follow, next)
+                : !agent_monitor_replace(&keys, next)) {
         return "error STALE that key was revoked\n";
     }
+    const char *file = follows ? NODE_DIRECTORY_FOLLOW : NODE_DIRECTORY_MONITOR;
     if (file_write(NODE_DIRECTORY_REVOKED, keys.revoked, keys.revoked_count * sizeof key) != 0 ||
-        file_write(NODE_DIRECTORY_MONITOR, text, strlen(text)) != 0) {
+        file_write(file, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
-    owner_server_set_monitor(agent->listener.server, none ? NULL : key);
+    (follows ? owner_server_set_follow_key : owner_server_set_monitor)(agent->listener.server, next);
     return "ok\n";
 }
 
 static void read_monitor(struct agent *agent)
 {
     struct agent_monitor_keys keys;
-    load_monitor_keys(&keys);
+    struct agent_follow_key follow;
+    load_keys(&keys, &follow);
     owner_server_set_monitor(agent->listener.server, keys.has_key ? keys.key : NULL);
+    owner_server_set_follow_key(agent->listener.server, agent_follow_key_of(&follow));
 }
 
 static void answer_members(struct agent *agent, uint64_t ticket)
 {
     char reply[MEMBER_LIST_BYTES];
     struct agent_monitor_keys keys;
-    load_monitor_keys(&keys);
-    member_list(&agent->member.module.parts.config, &agent->member.module.roster, &keys, reply);
+    struct agent_follow_key follow;
+    const struct node_module *module = &agent->member.module;
+    load_keys(&keys, &follow);
+    member_list(&module->parts.config, &module->roster, &keys, &follow, reply);
     answer(agent, ticket, reply);
+}
+
+static void answer_disk_keys(struct agent *agent, uint64_t ticket)
+{
+    struct agent_disk_keys keys;
+    if (member_disk_keys(&agent->member.module.parts, &agent->member.module.roster, &keys)) {
+        owner_server_answer_data(agent->listener.server, ticket, "ok\n", &keys, sizeof keys);
+    } else {
+        answer(agent, ticket, "error NOT_FOUND " MEMBER_NOT_LISTED "\n");
+    }
+    explicit_bzero(&keys, sizeof keys);
 }
 
 static const char *answer_lease(const char *text, bool takes)
@@ -312,8 +333,10 @@ static bool asked(void *context, const struct owner_request *request)
         answer(agent, ticket, answer_keys(agent, what + 9));
     } else if (strncmp(what, "events ", 7) == 0) {
         answer(agent, ticket, agent_list_events(agent, what + 7));
-    } else if (strncmp(what, "monitor ", 8) == 0) {
-        answer(agent, ticket, take_monitor(agent, what + 8));
+    } else if (strncmp(what, "monitor ", 8) == 0 || strncmp(what, "follow-key ", 11) == 0) {
+        answer(agent, ticket, take_key(agent, strchr(what, ' ') + 1, what[0] == 'f'));
+    } else if (strcmp(what, "disk-keys") == 0) {
+        answer_disk_keys(agent, ticket);
     } else if (strcmp(what, "members") == 0) {
         answer_members(agent, ticket);
     } else if (strncmp(what, "lease ", 6) == 0 || strncmp(what, "release ", 8) == 0) {

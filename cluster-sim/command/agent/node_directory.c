@@ -100,6 +100,7 @@ static void remove_files(unsigned node, bool all)
     unlink(NODE_DIRECTORY_CHANGED);
     unlink(OPERATION_FILE);
     unlink(NODE_DIRECTORY_MONITOR);
+    unlink(NODE_DIRECTORY_FOLLOW);
     unlink(NODE_DIRECTORY_REVOKED);
     if (all) {
         unlink("cluster");

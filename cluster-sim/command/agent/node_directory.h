@@ -4,7 +4,8 @@
  *   node                    the node's number, and the checksum of its bundle's `cluster`
  *   agent.lock              held by the agent (agent.h)
  *   monitor.pub             the public key for read-only access (monitor.h), or `none`
- *   monitor.revoked         the keys that it has replaced
+ *   follow.pub              the same for `backup --follow` on another machine
+ *   monitor.revoked         the keys that these have replaced
  *   nodeN/boot.conf.before  the configuration that the last bundle replaced
  *   seed.next               identities that wait for a roster (include/agent/settings.h)
  *   changed                 exists if `agent configure` has changed the node since its start
@@ -51,6 +52,7 @@ MUST_CHECK enum outcome node_directory_hold(const struct cluster *cluster, unsig
 #define NODE_DIRECTORY_SEED "seed.next"
 #define NODE_DIRECTORY_CHANGED "changed"
 #define NODE_DIRECTORY_MONITOR "monitor.pub"
+#define NODE_DIRECTORY_FOLLOW "follow.pub"
 #define NODE_DIRECTORY_REVOKED "monitor.revoked"
 MUST_CHECK enum outcome node_directory_keep(const struct cluster *cluster, unsigned node);
 MUST_CHECK enum outcome node_directory_take(struct cluster *cluster, unsigned node);

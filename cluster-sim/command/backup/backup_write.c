@@ -6,9 +6,12 @@
 
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 #include "cluster-sim/command/disks/backup_content.h"
+#include "cluster-sim/command/nodes/node_settings.h"
 #include "cluster-sim/command/state/cluster_text.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/roster_file.h"
@@ -181,8 +184,10 @@ static int build_head(const struct cluster *cluster, const struct world_source *
     static struct owner_files owner;
     struct backup_facts facts;
     describe(cluster, source, &facts);
-    int error =
-        has_keys ? read_keys(cluster, &facts, &owner) : read_world_keys(cluster, &facts.ssh);
+    facts.ssh = source->ssh;
+    int error = monitor_is_here() ? 0
+                : has_keys        ? read_keys(cluster, &facts, &owner)
+                                  : read_world_keys(cluster, &facts.ssh);
     if (error == 0 && has_keys) {
         error = add_directory(cluster, source, &facts, &owner);
     }
@@ -211,7 +216,9 @@ enum outcome backup_head_build(const struct cluster *cluster, const struct world
     static struct cluster now;
     static struct backup_content content;
     now = *cluster;
-    if (!cluster_reload(&now) || memcmp(now.id, source->boot.cluster_id, sizeof now.id) != 0 ||
+    const bool is_read = cluster_reload(&now);
+    TRY(monitor_is_here() ? node_settings_take(&now, source->boot.node_number) : OUTCOME_OK);
+    if (!is_read || memcmp(now.id, source->boot.cluster_id, sizeof now.id) != 0 ||
         sizes_check(&now) != OUTCOME_OK) {
         return outcome_fail(OUTCOME_FAILED,
                             "backup failed: %s/cluster does not fit the world that was read; undo "

@@ -69,7 +69,7 @@ enum outcome enter_for_command(struct cluster *cluster, const char *directory,
     }
     TRY(cluster_enter(cluster, directory));
     registry_add(cluster->directory);
-    if (!command->looks && monitor_is_here()) {
+    if (!command->looks && monitor_is_here() && !(command->follows && monitor_may_follow())) {
         return monitor_refuse(cluster);
     }
     /* A failure is reported, but must not prevent `stop` or `destroy`. No node starts after it. */

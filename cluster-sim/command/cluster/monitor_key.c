@@ -20,9 +20,12 @@
 
 static const struct command_option new_option = {
     "--new", .help = "generate another key and revoke the previous one"};
+static const struct command_option follow_option = {
+    "--follow", .help = "the follow key instead: it also serves `backup --follow`"};
 
 /* The key that the owner keeps, or another one; with the nodes as they are known today. */
-static enum outcome take_key(const struct cluster *cluster, bool again, struct monitor_key *key)
+static enum outcome take_key(const struct cluster *cluster, const struct monitor_kind *kind,
+                             bool again, struct monitor_key *key)
 {
     struct boot_config boot;
     char path[NODE_PATH_BYTES];
@@ -31,7 +34,7 @@ static enum outcome take_key(const struct cluster *cluster, bool again, struct m
         error = disk_read_boot_configuration(
             node_path(path, cluster_first_node(cluster), "boot.conf"), &boot);
     }
-    if (error == 0 && (again || monitor_read(MONITOR_KEPT_FILE, 0, key) != 0)) {
+    if (error == 0 && (again || monitor_read(kind->kept_file, 0, key) != 0)) {
         error = secrets_draw_bytes(key->seed, sizeof key->seed);
     }
     if (error == 0) {
@@ -43,19 +46,21 @@ static enum outcome take_key(const struct cluster *cluster, bool again, struct m
                                      strerror(error));
 }
 
-static enum outcome keep_key(const struct cluster *cluster, const struct monitor_key *key)
+static enum outcome keep_key(const struct cluster *cluster, const struct monitor_kind *kind,
+                             const struct monitor_key *key)
 {
-    const int error = monitor_write(MONITOR_KEPT_FILE, cluster->members, key);
-    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, MONITOR_KEPT_FILE, error);
+    const int error = monitor_write(kind->kept_file, cluster->members, key);
+    return error == 0 ? OUTCOME_OK : files_fail_write(cluster, kind->kept_file, error);
 }
 
 /* Returns 0 or an errno value, after which `directory` is gone. */
 static int fill_directory(const struct cluster *cluster, const char *directory,
-                          const struct monitor_key *key, const struct roster_head *head)
+                          const struct monitor_key *key, const struct roster_head *head,
+                          bool follows)
 {
-    enum { KEY, HEAD, NAME, CLUSTER, FILES };
+    enum { KEY, HEAD, NAME, FOLLOWS, CLUSTER, FILES };
     static const char *const names[FILES] = {MONITOR_FILE, MONITOR_HEAD_FILE, MONITOR_NAME_FILE,
-                                             "cluster"};
+                                             MONITOR_FOLLOWS_FILE, "cluster"};
     const char *name = strrchr(cluster->directory, '/') + 1;
     char paths[FILES][PATH_MAX + 16];
     for (unsigned at = 0; at < FILES; at++) {
@@ -64,6 +69,7 @@ static int fill_directory(const struct cluster *cluster, const char *directory,
     int error = monitor_write(paths[KEY], cluster->members, key);
     error = error != 0 ? error : file_write(paths[HEAD], head, sizeof *head);
     error = error != 0 ? error : file_write(paths[NAME], name, strlen(name));
+    error = error != 0 || !follows ? error : file_write(paths[FOLLOWS], "", 0);
     error = error != 0 ? error : cluster_write(cluster, paths[CLUSTER]);
     if (error != 0) {
         for (unsigned at = 0; at < FILES; at++) {
@@ -76,7 +82,7 @@ static int fill_directory(const struct cluster *cluster, const char *directory,
 
 /* Create the directory atomically. */
 static enum outcome make_directory(const struct cluster *cluster, const char *name,
-                                   const struct monitor_key *key)
+                                   const struct monitor_key *key, bool follows)
 {
     char directory[PATH_MAX];
     struct roster_head head;
@@ -88,18 +94,26 @@ static enum outcome make_directory(const struct cluster *cluster, const char *na
     if (error == EEXIST) {
         return outcome_fail(OUTCOME_FAILED, "%s exists already; name another directory", name);
     }
-    error = error != 0 ? error : fill_directory(cluster, directory, key, &head);
+    error = error != 0 ? error : fill_directory(cluster, directory, key, &head, follows);
     return error == 0 ? OUTCOME_OK
                       : outcome_fail(OUTCOME_FAILED, "cannot make the directory %s: %s", name,
                                      strerror(error));
 }
 
-/* `monitor-key DIR [FOLDER] [--new]`. DEGRADED, reported: a host did not get the key. */
+/* DEGRADED, reported: a host did not get the key. */
 static enum outcome monitor_command(struct cluster *cluster, const struct arguments *arguments)
 {
     const char *directory = arguments_word(arguments, 1);
     struct monitor_key key;
     struct identity identity;
+    const bool follows = arguments_has(arguments, &follow_option);
+    const struct monitor_kind *kind = follows ? &monitor_follow : &monitor_read_only;
+    if (!placement_of(cluster)->has_agents && follows) {
+        return outcome_fail(OUTCOME_FAILED,
+                            "the nodes of %s run on this machine, so no other can follow them; "
+                            "run it here: %s backup %s REPOSITORY --follow",
+                            cluster->shown, command_name(), cluster->shown);
+    }
     if (!placement_of(cluster)->has_agents) {
         return outcome_fail(
             OUTCOME_FAILED,
@@ -108,17 +122,21 @@ static enum outcome monitor_command(struct cluster *cluster, const struct argume
             cluster->shown, command_name(), cluster->shown);
     }
     TRY(background_process_need(cluster));
-    TRY(take_key(cluster, arguments_has(arguments, &new_option), &key));
+    TRY(take_key(cluster, kind, arguments_has(arguments, &new_option), &key));
     if (directory != NULL) {
-        TRY(make_directory(cluster, directory, &key));
+        TRY(make_directory(cluster, directory, &key, follows));
     }
     /* Last, so that a command that fails revokes nothing. */
-    TRY(keep_key(cluster, &key));
+    TRY(keep_key(cluster, kind, &key));
     identity_from_seed(&identity, key.seed);
-    enum outcome outcome = agents_send_monitor(cluster, identity.public_key);
+    enum outcome outcome = agents_send_monitor(cluster, kind, identity.public_key);
     identity_wipe(&identity);
     explicit_bzero(&key, sizeof key);
-    if (directory != NULL && outcome != OUTCOME_FAILED) {
+    if (directory != NULL && outcome != OUTCOME_FAILED && follows) {
+        progress("%s can read the whole world, so copy it only by ssh: %s backup %s REPOSITORY "
+                 "--follow",
+                 directory, command_name(), directory);
+    } else if (directory != NULL && outcome != OUTCOME_FAILED) {
         progress("%s has read-only access, wherever you copy it: %s status %s", directory,
                  command_name(), directory);
     }
@@ -131,8 +149,9 @@ const struct command cmd_monitor_key = {
     .summary = "create a read-only key for a cluster on hosts",
     .details =
         "Writes the key to the new directory FOLDER, which works as DIR for `status`, `events` and "
-        "`log`, and for nothing else. Without FOLDER, only sends the key to the hosts again.",
-    .options = {&new_option},
+        "`log`, and for nothing else. Without FOLDER, only sends the key to the hosts again. "
+        "The follow key can also read all of the world's data, and suspend it for a take-over.",
+    .options = {&new_option, &follow_option},
     .example = "monitor-key demo demo-monitor",
     .refresh = REFRESH_ALWAYS,
     .with = monitor_command,

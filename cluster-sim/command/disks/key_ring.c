@@ -53,7 +53,6 @@ bool key_ring_read(struct key_ring *ring, const struct store_source *disk,
 {
     char path[NODE_PATH_BYTES];
     struct roster trailer;
-    ring->count = 0;
     read_from_disk(&ring->on_disk, disk, boot);
     unsigned needed = take_keys(ring, &ring->on_disk, boot);
     if (disk_read_roster(node_path(path, boot->node_number, "boot.conf"), &trailer) == 0) {

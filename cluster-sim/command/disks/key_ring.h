@@ -13,7 +13,8 @@ struct key_ring {
     uint8_t keys[ROSTER_KEYS_MAX][SEAL_KEY_BYTES];
 };
 
-/* False: a roster has rotated keys, and neither the node's key nor DIR/ssh/owner decrypts them. */
+/* Add them to those that `ring` has. False: a roster has rotated keys that it lacks, and neither
+ * the node's key nor DIR/ssh/owner decrypts them. */
 MUST_CHECK bool key_ring_read(struct key_ring *ring, const struct store_source *disk,
                               const struct boot_config *boot);
 

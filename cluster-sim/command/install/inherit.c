@@ -58,15 +58,19 @@ enum { KEY_DIGITS = 2 * IDENTITY_PUBLIC_BYTES };
 
 /* The key that most of the other nodes have; a single one may have missed its revocation. */
 static bool find_common_key(const struct cluster *cluster, const struct cluster_status *current,
-                            unsigned new_node, char digits[KEY_DIGITS + 1])
+                            const struct monitor_kind *kind, unsigned new_node,
+                            char digits[KEY_DIGITS + 1])
 {
     static struct background_call call;
     char keys[COMMAND_NODES_MAX + 1][KEY_DIGITS + 1] = {""};
     node_set others = cluster->members & ~node_set_of(new_node);
     FOR_EACH_NODE (node, others) {
-        if (!current->nodes[node].host_silent &&
-            node_request(&call, node, COMMAND_STATUS_DEADLINE_MS, "agent members") == STATUS_OK &&
-            sscanf(call.text, "members generation %*s monitor %64[0-9a-f]", keys[node]) != 1) {
+        if (current->nodes[node].host_silent ||
+            node_request(&call, node, COMMAND_STATUS_DEADLINE_MS, "agent members") != STATUS_OK) {
+            continue;
+        }
+        const char *line = strstr(call.text, kind->request);
+        if (line == NULL || sscanf(line, "%*s %64[0-9a-f]", keys[node]) != 1) {
             others &= ~node_set_of(node); /* it has none, as it may be new too */
         }
     }
@@ -83,15 +87,15 @@ static bool find_common_key(const struct cluster *cluster, const struct cluster_
     return false;
 }
 
-enum outcome inherit_monitor_key(const struct cluster *cluster,
-                                 const struct cluster_status *current, unsigned new_node)
+static enum outcome inherit_key(const struct cluster *cluster, const struct cluster_status *current,
+                                const struct monitor_kind *kind, unsigned new_node)
 {
     static struct background_call call;
     struct monitor_key key;
     struct identity identity;
     char digits[KEY_DIGITS + 1];
     int error = secrets_prepare();
-    error = error != 0 ? error : monitor_read(MONITOR_KEPT_FILE, 0, &key);
+    error = error != 0 ? error : monitor_read(kind->kept_file, 0, &key);
     if (error == 0) {
         identity_from_seed(&identity, key.seed);
         format_hex(identity.public_key, sizeof identity.public_key, digits);
@@ -103,21 +107,29 @@ enum outcome inherit_monitor_key(const struct cluster *cluster,
     for (unsigned at = 0; at < COMMAND_NODES_MAX && error == 0 && status != STATUS_STALE; at++) {
         const unsigned node = (new_node + at) % COMMAND_NODES_MAX + 1;
         if (cluster_has(cluster, node) && !current->nodes[node].host_silent) {
-            status = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent monitor %s",
-                                  digits);
+            status = node_request(&call, node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent %s %s",
+                                  kind->request, digits);
         }
     }
     if ((error == ENOENT || status == STATUS_STALE) &&
-        find_common_key(cluster, current, new_node, digits)) {
+        find_common_key(cluster, current, kind, new_node, digits)) {
         error = 0;
-        status = node_request(&call, new_node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent monitor %s",
-                              digits);
+        status = node_request(&call, new_node, COMMAND_MANAGEMENT_DEADLINE_MS, "agent %s %s",
+                              kind->request, digits);
     }
     return status == STATUS_OK || error == ENOENT
                ? OUTCOME_OK
                : outcome_fail(OUTCOME_DEGRADED,
-                              "node %u is installed, but lacks the read-only key: %s; send it: %s "
-                              "monitor-key %s",
-                              new_node, error != 0 ? strerror(error) : call.sentence,
-                              command_name(), cluster->shown);
+                              "node %u is installed, but lacks the %s: %s; send it: %s "
+                              "monitor-key %s%s",
+                              new_node, kind->name, error != 0 ? strerror(error) : call.sentence,
+                              command_name(), cluster->shown, kind->option);
+}
+
+enum outcome inherit_monitor_key(const struct cluster *cluster,
+                                 const struct cluster_status *current, unsigned new_node)
+{
+    const enum outcome first = inherit_key(cluster, current, &monitor_read_only, new_node);
+    const enum outcome second = inherit_key(cluster, current, &monitor_follow, new_node);
+    return first != OUTCOME_OK ? first : second;
 }

@@ -17,8 +17,8 @@ MUST_CHECK bool inherit_find_kernel(const struct cluster *cluster,
 MUST_CHECK enum outcome inherit_kernel(const struct cluster *cluster,
                                        const struct cluster_status *status, unsigned node);
 
-/* Send it the read-only key, if DIR has one that is not revoked, or else that of most other nodes.
- * DEGRADED: reported. */
+/* Send it the read-only key and the follow key: DIR's unless revoked, or else that of most other
+ * nodes. DEGRADED: reported. */
 enum outcome inherit_monitor_key(const struct cluster *cluster,
                                  const struct cluster_status *current, unsigned new_node);
 

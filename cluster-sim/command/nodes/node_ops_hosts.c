@@ -21,8 +21,10 @@
 #include "cluster-sim/command/state/disk.h"
 #include "cluster-sim/command/state/event_file.h"
 #include "cluster-sim/command/state/files.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/placement.h"
 #include "cluster-sim/command/state/swap.h"
+#include "include/agent/disk_keys.h"
 
 /* --- Start and stop --- */
 
@@ -153,6 +155,34 @@ static int write_first_disk(const struct cluster *cluster, const struct cluster_
     return disk_write_first_block(cluster, secrets, node, node_path(path, node, "first-disk"));
 }
 
+/* A follow key's directory has no boot configuration. The caller closes `source`. */
+static enum status ask_disk_keys(struct owner_client *client, unsigned node,
+                                 struct world_source *source, char reason[REASON_BYTES_MAX])
+{
+    struct agent_disk_keys keys;
+    struct owner_reply reply;
+    if (owner_client_connect(client) != STATUS_OK ||
+        owner_client_request(client, "agent disk-keys", COMMAND_MANAGEMENT_DEADLINE_MS) !=
+            STATUS_OK ||
+        owner_client_receive(client, &reply) != STATUS_OK) {
+        text_copy(reason, REASON_BYTES_MAX, owner_client_error(client));
+        return STATUS_IO_ERROR;
+    }
+    bool is_valid = reply.data_bytes == sizeof keys;
+    if (is_valid) {
+        memcpy(&keys, reply.data, sizeof keys);
+        is_valid = keys.count <= ROSTER_KEYS_MAX && keys.config.node_number == node &&
+                   keys.config.world_memory_bytes <= ABI_WORLD_BYTES_MAX;
+        source->boot = keys.config;
+        source->ssh = keys.ssh;
+        source->ring.count = (unsigned)keys.count;
+        memcpy(source->ring.keys, keys.keys, sizeof source->ring.keys);
+    }
+    explicit_bzero(&keys, sizeof keys);
+    text_copy(reason, REASON_BYTES_MAX, is_valid ? "" : "its agent gave keys of another format");
+    return is_valid ? STATUS_OK : STATUS_IO_ERROR;
+}
+
 static enum status open_disk(const struct cluster *cluster, struct world_source *source,
                              unsigned node, struct store_source *disk,
                              char reason[REASON_BYTES_MAX])
@@ -160,6 +190,10 @@ static enum status open_disk(const struct cluster *cluster, struct world_source 
     uint64_t bytes = 0;
     struct owner_client *client = agent_client_new(cluster, node, reason);
     if (client == NULL) {
+        return STATUS_IO_ERROR;
+    }
+    if (monitor_is_here() && ask_disk_keys(client, node, source, reason) != STATUS_OK) {
+        owner_client_free(client);
         return STATUS_IO_ERROR;
     }
     enum status status = host_disk_open(&source->host_disk, client, &bytes, reason);

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <sodium.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -61,6 +62,21 @@ enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
                : outcome_fail(OUTCOME_FAILED,
                               "node %u has settings of another format; use its agent's release",
                               node);
+}
+
+enum outcome node_settings_take(struct cluster *cluster, unsigned node)
+{
+    struct agent_settings own;
+    TRY(node_settings_ask(cluster, node, &own));
+    cluster->world_memory_mib = own.world_mib;
+    cluster->program_mib = own.program_mib;
+    cluster->disk_mib = own.disk_mib;
+    cluster->cores = own.cores;
+    cluster->cpu_level = own.cpu_level;
+    cluster->memory_mib = MAX(cluster->memory_mib, sizes_memory_mib_least(cluster));
+    return hosts_take_network(&cluster->hosts, own.world_address, &own.network)
+               ? OUTCOME_OK
+               : outcome_fail(OUTCOME_FAILED, "node %u reports an invalid network", node);
 }
 
 static enum status configure(unsigned node, const struct agent_change *change)

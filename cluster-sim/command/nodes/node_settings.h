@@ -6,6 +6,10 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "include/agent/settings.h"
 
+/* Give *cluster the sizes and the network of `node`, in memory: for a directory that does not keep
+ * them current (state/monitor.h). FAILED: reported. */
+MUST_CHECK enum outcome node_settings_take(struct cluster *cluster, unsigned node);
+
 /* For struct node_ops: by the node's agent, and by the files in the directory. */
 MUST_CHECK enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
                                           struct agent_settings *settings);

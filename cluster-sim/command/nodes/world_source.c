@@ -17,6 +17,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "replicate/store/store_restore_points.h"
 
@@ -30,7 +31,8 @@ enum status world_source_open_disk(struct world_source *source, const struct clu
     char path[NODE_PATH_BYTES];
     struct store_source disk;
     *source = (struct world_source){.disk = -1, .keep_ms = UINT64_MAX};
-    int error = disk_read_boot_configuration(node_path(path, node, "boot.conf"), &source->boot);
+    node_path(path, node, "boot.conf"); /* with a follow key, open_disk gets it from the agent */
+    int error = monitor_is_here() ? 0 : disk_read_boot_configuration(path, &source->boot);
     if (error != 0) {
         snprintf(reason, REASON_BYTES_MAX, "%s cannot be read: %s", path, strerror(error));
         return STATUS_IO_ERROR;

@@ -17,11 +17,13 @@
 #include "cluster-sim/command/nodes/hosts/disk.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "include/disk/boot_config.h"
+#include "include/disk/boot_ssh.h"
 #include "replicate/world/image/world_record.h"
 #include "replicate/world/restore_point_list.h"
 
 struct world_source {
     struct boot_config boot; /* of the node that it comes from; secret */
+    struct boot_ssh ssh;     /* with a follow key: the world's, from that node's agent */
     struct key_ring ring;
     struct world_record record;
     uint64_t digest;

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/restore_point_hold.h"
 #include "cluster-sim/command/nodes/status/status.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 
 /* --- One node --- */
@@ -376,7 +377,8 @@ enum outcome world_take(struct cluster *cluster, const struct world_taker *taker
         }
         progress("the cluster has started meanwhile; starting over");
     }
-    const enum turn result = take_present(cluster, taker);
+    /* A follow key may not take or drop restore points. */
+    const enum turn result = monitor_is_here() ? TURN_FAILED : take_present(cluster, taker);
     if (result == TURN_FAILED) {
         return take_from_nodes(cluster, taker);
     }

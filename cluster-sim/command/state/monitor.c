@@ -11,17 +11,28 @@
 enum { HEX_BYTES = 2 * IDENTITY_PUBLIC_BYTES + 1, TEXT_BYTES = 1024 };
 #define HEADING "eidolon-monitor 1"
 
+const struct monitor_kind monitor_read_only = {"monitor", MONITOR_KEPT_FILE, "read-only key", ""};
+const struct monitor_kind monitor_follow = {"follow-key", MONITOR_FOLLOW_KEPT_FILE, "follow key",
+                                            " --follow"};
+
 bool monitor_is_here(void)
 {
     return access(MONITOR_FILE, F_OK) == 0;
 }
 
+bool monitor_may_follow(void)
+{
+    return access(MONITOR_FOLLOWS_FILE, F_OK) == 0;
+}
+
 enum outcome monitor_refuse(const struct cluster *cluster)
 {
     return outcome_fail(OUTCOME_FAILED,
-                        "%s has a read-only key, for status, events and log; all else is done with "
-                        "the cluster's own directory",
-                        cluster->shown);
+                        "%s has a %s status, events and log; all else is done with the cluster's "
+                        "own directory",
+                        cluster->shown,
+                        monitor_may_follow() ? "follow key, for `backup --follow`,"
+                                             : "read-only key, for");
 }
 
 /* --- The file --- */

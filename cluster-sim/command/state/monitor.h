@@ -5,9 +5,12 @@
  *   FOLDER/monitor   the key, and the nodes' public keys
  *   FOLDER/head      that of the newest roster seen (nodes/roster/follow.h); its keys come first
  *   FOLDER/name      the name of the directory that it was made from, for metrics
- *   DIR/ssh/monitor  the owner's copy, to issue it again
+ *   FOLDER/follows   if this exists, the key is a follow key
+ *   DIR/ssh/monitor  the owner's copy, to issue it again; DIR/ssh/follow for the follow key
  *
- * A cluster has one such key. A new one replaces it on each host that receives it. */
+ * A *follow key* also serves `backup --follow`. The agents give it the disks and their keys, which
+ * it never stores, but no node's identity. A cluster has one key of each kind. A new one replaces
+ * it on each host that receives it. */
 #ifndef EIDOLON_COMMAND_MONITOR_H
 #define EIDOLON_COMMAND_MONITOR_H
 
@@ -22,7 +25,16 @@
 #define MONITOR_FILE "monitor"
 #define MONITOR_HEAD_FILE "head"
 #define MONITOR_NAME_FILE "name"
+#define MONITOR_FOLLOWS_FILE "follows"
 #define MONITOR_KEPT_FILE "ssh/monitor"
+#define MONITOR_FOLLOW_KEPT_FILE "ssh/follow"
+
+struct monitor_kind {
+    const char *request; /* the word after `agent` */
+    const char *kept_file;
+    const char *name, *option; /* for messages */
+};
+extern const struct monitor_kind monitor_read_only, monitor_follow;
 
 struct monitor_key {
     uint8_t seed[IDENTITY_SEED_BYTES];
@@ -31,6 +43,8 @@ struct monitor_key {
 
 /* Is the working directory a monitor's? */
 bool monitor_is_here(void);
+/* And has it a follow key? */
+bool monitor_may_follow(void);
 
 /* Read a key file for `nodes`; with none, only the seed. Returns 0 or an errno value.
  * The caller wipes *key. */

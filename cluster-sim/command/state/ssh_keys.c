@@ -35,6 +35,8 @@ const char *const ssh_keys_files[] = {
     SSH_CONTROL_FILE,
     MONITOR_KEPT_FILE,
     MONITOR_KEPT_FILE ".new",
+    MONITOR_FOLLOW_KEPT_FILE,
+    MONITOR_FOLLOW_KEPT_FILE ".new",
     NULL,
 };
 

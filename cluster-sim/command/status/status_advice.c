@@ -405,7 +405,7 @@ static void advise_roster(const struct cluster *cluster, const struct cluster_st
     if (all_refuse) {
         fprintf(to,
                 "  after `recover` or `monitor-key --new`, a read-only directory must be made "
-                "again: %s monitor-key\n",
+                "again, as must one with a follow key after new node keys: %s monitor-key\n",
                 command_name());
     }
     if (status_newest_roster(status)->generation > cluster->generation) {

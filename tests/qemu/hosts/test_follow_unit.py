@@ -18,9 +18,9 @@ class FollowUnit(systemd_site.SystemdSite):
         self.assertExit(result, OK)
         return result.stdout.strip()
 
-    def install(self):
+    def install(self, name):
         """As the package and docs/sites.md do, on a host whose files are read-only."""
-        files, name = self.files(self.host), self.on_a("ls /var/lib/eidolon")
+        files = self.files(self.host)
         shutil.copy(pathlib.Path(lab.ROOT, "packaging/eidolon-follow@.service"), files / "base")
         self.on_a(f"""set -e
             for top in /etc /root /usr/local; do
@@ -53,7 +53,8 @@ class FollowUnit(systemd_site.SystemdSite):
     def far_text(self):
         return self.done("get", "far/plant", "/root/text", "-", "--passphrase-file", "words")
 
-    def test_it_is_restarted_sends_a_last_segment_and_obeys_a_take_over(self):
+    def setUp(self):
+        super().setUp()
         for file in lab.EIDOLON, lab.QEMU:  # another user may own the build
             (self.place / "bin" / pathlib.Path(file).name).unlink(missing_ok=True)
             shutil.copy(file, self.place / "bin")
@@ -61,7 +62,20 @@ class FollowUnit(systemd_site.SystemdSite):
         self.host = self.add_host("a")
         self.create("plant", [self.host])
         self.done("deploy", "plant")
-        unit = self.install()
+
+    def test_it_is_restarted_sends_a_last_segment_and_obeys_a_take_over(self):
+        self.exercise(self.install(self.on_a("ls /var/lib/eidolon")))
+
+    def test_it_does_the_same_on_another_machine_with_a_follow_key(self):
+        self.done("monitor-key", "plant", "key", "--follow")
+        self.host = self.add_host("b")
+        unit = self.install("plant")
+        self.on_a(f"""mkdir -m 700 /var/lib/eidolon-follow &&
+            cp -a {self.place}/key /var/lib/eidolon-follow/plant.key &&
+            echo DIR=/var/lib/eidolon-follow/plant.key >>/etc/eidolon/plant.follow""")
+        self.exercise(unit)
+
+    def exercise(self, unit):
         self.on_a(f"systemctl enable --now {unit}")
         self.await_level()
 

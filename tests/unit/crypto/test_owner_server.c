@@ -299,6 +299,24 @@ static bool is_served(struct rig_client *client, const char *line, size_t bytes)
     return accepted > before;
 }
 
+TEST(test_owner_server_follow_key_reads_until_it_is_revoked, set_up)
+{
+    rig.stranger_is_monitor = true;
+    owner_server_set_follow_key(rig.server, rig.keys[RIG_STRANGER].public_key);
+    assert_false(is_served(log_in(RIG_MONITOR), "agent disk-keys", 0));
+    struct rig_client *client = log_in(RIG_STRANGER);
+    assert_true(is_served(client, "agent disk-keys", 0) && is_served(client, "site taken", 0));
+    assert_false(is_served(client, "agent follow-key none", 0));
+    assert_false(is_served(client, "agent disk 0 4096", 1));
+    owner_server_set_monitor(rig.server, NULL);
+    assert_true(client->open);
+    owner_server_set_follow_key(rig.server, NULL);
+    assert_false(client->open);
+    client = rig_connect(RIG_STRANGER, HOME);
+    rig_settle();
+    assert_false(client->open);
+}
+
 TEST(test_owner_server_revoked_key_loses_its_connections, set_up)
 {
     struct owner_keys keys = {.count = 2};

@@ -218,6 +218,22 @@ static void test_monitor_replaced_keys_stay_revoked(void **state)
     expect_monitor(0, "ok\n");
 }
 
+static void test_follow_key_is_kept_and_stays_revoked(void **state)
+{
+    (void)state;
+    char line[96];
+    (void)snprintf(line, sizeof line, "agent follow-key %064x", 7);
+    expect(line, "ok\n");
+    assert_true(fake.has_follow_key && !fake.has_monitor);
+    power_cycle(FAKE_AGENT_DROP_ALL);
+    assert_int_equal(builtin_agent_follow_key(fake.agent)[31], 7);
+    expect("agent follow-key none", "ok\n");
+    assert_false(fake.has_follow_key);
+    power_cycle(FAKE_AGENT_DROP_ALL);
+    expect(line, "error STALE");
+    assert_false(fake.has_follow_key);
+}
+
 static void test_disk_reads_only_the_store(void **state)
 {
     (void)state;
@@ -383,6 +399,7 @@ int main(void)
         AGENT_TEST(test_disk_reads_only_the_store),
         AGENT_TEST(test_backup_of_another_kind_ends_files_only_for_good),
         AGENT_TEST(test_report_of_follow_is_passed_on_with_its_age),
+        AGENT_TEST(test_follow_key_is_kept_and_stays_revoked),
         AGENT_TEST(test_backup_time_is_kept),
         AGENT_TEST(test_has_keys_compares_the_digest),
         AGENT_TEST(test_time_server_is_kept),

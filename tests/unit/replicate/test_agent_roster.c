@@ -250,9 +250,33 @@ static void test_agent_members_names_hosts_and_no_other_setting(void **state)
     expect("agent members", "error NOT_FOUND");
 }
 
+static void test_agent_disk_keys_have_the_rotated_ones_and_no_identity(void **state)
+{
+    (void)state;
+    static struct roster_draft draft;
+    static struct agent_disk_keys keys;
+    const struct identity ann = identity_of("ann");
+    sign(4, SEED, "ann", "ann");
+    draft.head = roster.head;
+    draft.head.key_count = 2;
+    draft.secrets.keys[1][0] = 9;
+    assert_int_equal(roster_sign(&roster, &draft, &ann, (const uint8_t[32]){1}), STATUS_OK);
+    fake.node_roster = &roster;
+    fake_agent_run(&fake, 1000);
+    expect("agent disk-keys", "ok\n");
+    memcpy(&keys, fake.reply_data, sizeof keys);
+    assert_true(keys.count == 2 && keys.keys[1][0] == 9);
+    assert_memory_equal(keys.config.sealing_key, fake.module.config.sealing_key, 32);
+    assert_null(memmem(&keys, sizeof keys, SEED, strlen(SEED)));
+    assert_int_equal(keys.config.checksum, 0);
+    commit(5, "a successor", "ann");
+    expect("agent disk-keys", "error NOT_FOUND");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        AGENT_TEST(test_agent_disk_keys_have_the_rotated_ones_and_no_identity),
         AGENT_TEST(test_agent_roster_outlives_the_store),
         AGENT_TEST(test_agent_roster_revokes_before_a_failing_disk_stores_it),
         AGENT_TEST(test_agent_roster_from_a_guest_needs_authority_and_a_later_generation),

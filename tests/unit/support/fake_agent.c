@@ -227,6 +227,11 @@ static void reply(void *context, uint64_t ticket, const char *text, const void *
     fake->replies++;
 }
 
+static void set_follow_key(void *context, const uint8_t *key)
+{
+    ((struct fake_agent *)context)->has_follow_key = key != NULL;
+}
+
 static void set_monitor(void *context, const uint8_t *key)
 {
     ((struct fake_agent *)context)->has_monitor = key != NULL;
@@ -331,6 +336,7 @@ void fake_agent_init(struct fake_agent *fake, bool is_installed, uint64_t data_b
         .store_bytes = store_bytes,
         .reply = reply,
         .set_monitor = set_monitor,
+        .set_follow_key = set_follow_key,
         .set_keys = set_keys,
         .roster = roster,
         .manage = manage,
@@ -388,6 +394,7 @@ void fake_agent_boot(struct fake_agent *fake)
         fake->store_bytes = fake->platform.layout.data.bytes;
     }
     fake->has_monitor = builtin_agent_monitor(fake->agent) != NULL;
+    fake->has_follow_key = builtin_agent_follow_key(fake->agent) != NULL;
     fake->node_runs = builtin_agent_wants_node(fake->agent);
     if (fake->node_runs) {
         builtin_agent_node_started(fake->agent);

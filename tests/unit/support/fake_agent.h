@@ -43,7 +43,7 @@ struct fake_agent {
     unsigned full_submits; /* so many get FULL */
     unsigned writes, flushes;
 
-    bool node_runs, has_rebooted, has_monitor;
+    bool node_runs, has_rebooted, has_monitor, has_follow_key;
     unsigned busy_stops;     /* so many calls of stop_node return false */
     const char *node_answer; /* a line before each `ok` of the node; NULL: none */
     char node_line[256];     /* its last command */

@@ -114,12 +114,14 @@ void rig_reset(bool (*asked)(void *context, const struct owner_request *request)
     rig.server = owner_server_init(rig.server, &config);
     owner_server_set_monitor(rig.server, rig.keys[RIG_MONITOR].public_key);
     rig.now_ns = rig.read_bytes = rig.handshakes = 0;
+    rig.stranger_is_monitor = false;
 }
 
 struct rig_client *rig_connect(enum rig_key key, uint64_t source)
 {
     struct owner_link_config config = {
         .machine = &machine, .identity = &rig.keys[key], .node = 1, .monitor = key == RIG_MONITOR};
+    config.monitor |= key == RIG_STRANGER && rig.stranger_is_monitor;
     memcpy(config.peer_public_key, rig.keys[RIG_NODE].public_key, IDENTITY_PUBLIC_BYTES);
     if (key == RIG_GUEST) {
         owner_link_make_guest(&config, &rig.keys[key]);

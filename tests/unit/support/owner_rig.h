@@ -24,6 +24,7 @@ struct owner_rig {
     struct owner_server *server;
     struct identity keys[RIG_GUEST + 1];
     struct rig_client clients[RIG_CLIENTS];
+    bool stranger_is_monitor; /* it connects as one */
     uint64_t now_ns;
     size_t read_bytes;
     unsigned handshakes; /* offers that the server has answered */

@@ -7,6 +7,7 @@
 #include "cluster-sim/command/backup/follow/source.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/state/disk.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 #include "crypto/roster.h"
 
@@ -39,11 +40,12 @@ static bool find_marker(const struct cluster *cluster, const struct repository *
     char path[NODE_PATH_BYTES];
     const unsigned node =
         node_identity_here() != 0 ? node_identity_here() : cluster_first_node(cluster);
-    if (disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot) != 0) {
+    if (disk_read_boot_configuration(node_path(path, node, "boot.conf"), &boot) == 0) {
+        roster_initial(&head, &boot, NULL);
+        explicit_bzero(&boot, sizeof boot);
+    } else if (!monitor_read_head(cluster, &head)) {
         return false;
     }
-    roster_initial(&head, &boot, NULL);
-    explicit_bzero(&boot, sizeof boot);
     g_clear_pointer(&marker, g_free);
     GHashTableIter names;
     void *name;

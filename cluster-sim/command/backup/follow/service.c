@@ -26,6 +26,7 @@
 #include "cluster-sim/command/state/files.h"
 #include "cluster-sim/command/state/follow_report.h"
 #include "cluster-sim/command/state/host_space.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "cluster-sim/command/state/node_identity.h"
 
 enum {
@@ -315,11 +316,12 @@ static bool check_repository(struct service *service)
     return fault == FOLLOW_RUNNING;
 }
 
-/* With its passphrase, a host could read that key. */
+/* With its passphrase, a host or the holder of a follow key could read that key. */
 static enum outcome refuse_admin_keys(struct repository *repository)
 {
     static struct backup_content content;
-    for (size_t at = 0; at < repository->backup_count && node_identity_here() != 0; at++) {
+    const bool is_admin = node_identity_here() == 0 && !monitor_is_here();
+    for (size_t at = 0; at < repository->backup_count && !is_admin; at++) {
         const struct catalog_entry *entry = &repository->backups[at];
         if (entry->is_unfinished || entry->is_unreadable) {
             continue;
@@ -329,8 +331,8 @@ static enum outcome refuse_admin_keys(struct repository *repository)
         backup_content_free(&content);
         if (has_key) {
             return outcome_fail(OUTCOME_FAILED,
-                                "backup %s in %s has an administrator's key, which a host must not "
-                                "get; use another repository, with another passphrase",
+                                "backup %s in %s has an administrator's key, which this service must "
+                                "not get; use another repository, with another passphrase",
                                 entry->id, repository->shown);
         }
     }
@@ -508,10 +510,12 @@ const struct command cmd_backup_follow = {
     .summary = "keep adding the world's latest changes to a repository",
     .details = "It runs until it is interrupted, and the world never waits for it. `restore --at` "
                "then gives the state of a chosen second. DIR may be a node's directory on its "
-               "host. Its backups lack the administrator's key. `status` shows the lag.",
+               "host, or one from `monitor-key --follow`. Its backups lack the administrator's "
+               "key. `status` shows the lag.",
     .options = {&to_option, &every_option, &backup_every_option, &keep_option,
                 &new_repository_option, &passphrase_file_option},
     .example = "backup --follow demo vault --every 1s",
+    .follows = true,
     .with = run_follow,
 };
 
@@ -520,5 +524,6 @@ const struct command cmd_backup_unfollow = {
     .form = "DIR",
     .summary = "let `status` forget a `backup --follow` that has ended for good",
     .example = "backup --unfollow demo",
+    .follows = true,
     .with = run_unfollow,
 };

@@ -6,6 +6,7 @@
 #include "cluster-sim/command/base/command.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/try.h"
+#include "cluster-sim/command/nodes/agents/agents.h"
 #include "cluster-sim/command/nodes/lifecycle.h"
 #include "cluster-sim/command/nodes/node_ops.h"
 #include "cluster-sim/command/nodes/operation.h"
@@ -198,6 +199,10 @@ enum outcome rotate_finish(struct cluster *cluster, struct cluster_status *statu
     (void)fflush(stdout);
     progress("each node gets a new key; then the data key is rotated");
     enum outcome outcome = renew_nodes(cluster, status, draft);
+    /* A former administrator may have the follow key, to which agents would give the new keys. */
+    if (outcome == OUTCOME_OK && placement_of(cluster)->has_agents) {
+        outcome = agents_revoke_follow_key(cluster);
+    }
     outcome = outcome == OUTCOME_OK ? rotate(cluster, status, draft) : outcome;
     if (outcome != OUTCOME_OK) {
         return outcome_fail(outcome, "the old keys are not all replaced; to finish: %s " VERB " %s",
@@ -205,6 +210,8 @@ enum outcome rotate_finish(struct cluster *cluster, struct cluster_status *statu
     }
     if (placement_of(cluster)->has_agents) {
         printf("if you use a monitoring key, replace it now: %s monitor-key %s FOLDER --new\n",
+               command_name(), cluster->shown);
+        printf("any follow key is revoked; for another: %s monitor-key %s FOLDER --follow --new\n",
                command_name(), cluster->shown);
     }
     return OUTCOME_OK;

@@ -151,30 +151,47 @@ const char *agents_release(unsigned node)
     return releases[node];
 }
 
-enum outcome agents_send_monitor(const struct cluster *cluster,
+enum outcome agents_send_monitor(const struct cluster *cluster, const struct monitor_kind *kind,
                                  const uint8_t public_key[IDENTITY_PUBLIC_BYTES])
 {
-    char digits[2 * IDENTITY_PUBLIC_BYTES + 1], line[sizeof digits + 16];
+    char digits[2 * IDENTITY_PUBLIC_BYTES + 1], line[sizeof digits + 24];
     enum outcome outcome = OUTCOME_OK;
     format_hex(public_key, IDENTITY_PUBLIC_BYTES, digits);
-    (void)snprintf(line, sizeof line, "agent monitor %s", digits);
+    (void)snprintf(line, sizeof line, "agent %s %s", kind->request, digits);
     node_request_all(calls, cluster->members, COMMAND_MANAGEMENT_DEADLINE_MS, line);
     FOR_EACH_NODE (node, cluster->members) {
         if (calls[node - 1].status == STATUS_STALE) {
             return outcome_fail(OUTCOME_FAILED,
-                                "the directory %s is out of date: its read-only key was revoked "
-                                "from another copy, and stays revoked; use that copy, or replace "
-                                "all such keys: %s monitor-key %s --new",
-                                cluster->shown, command_name(), cluster->shown);
+                                "the directory %s is out of date: its %s was revoked from another "
+                                "copy, and stays revoked; use that copy, or replace all such keys: "
+                                "%s monitor-key %s%s --new",
+                                cluster->shown, kind->name, command_name(), cluster->shown,
+                                kind->option);
         }
         if (calls[node - 1].status != STATUS_OK) {
             outcome = outcome_fail(OUTCOME_DEGRADED,
                                    "the host of node %u has not heard of the key: %s; run this "
-                                   "again when it answers: %s monitor-key %s",
-                                   node, calls[node - 1].sentence, command_name(), cluster->shown);
+                                   "again when it answers: %s monitor-key %s%s",
+                                   node, calls[node - 1].sentence, command_name(), cluster->shown,
+                                   kind->option);
         }
     }
     return outcome;
+}
+
+enum outcome agents_revoke_follow_key(const struct cluster *cluster)
+{
+    node_request_all(calls, cluster->members, COMMAND_MANAGEMENT_DEADLINE_MS,
+                     "agent follow-key none");
+    FOR_EACH_NODE (node, cluster->members) {
+        /* INVALID: its release has no such key. */
+        if (calls[node - 1].status != STATUS_OK && calls[node - 1].status != STATUS_INVALID) {
+            return outcome_fail(OUTCOME_FAILED, "node %u may still admit the follow key: %s", node,
+                                calls[node - 1].sentence);
+        }
+    }
+    (void)unlink(MONITOR_FOLLOW_KEPT_FILE);
+    return OUTCOME_OK;
 }
 
 void agents_note_backup(const struct cluster *cluster, bool is_file)

@@ -10,6 +10,7 @@
 #include "cluster-sim/command/nodes/status/status.h"
 #include "cluster-sim/command/state/cluster.h"
 #include "cluster-sim/command/state/event_file.h"
+#include "cluster-sim/command/state/monitor.h"
 #include "crypto/identity.h"
 
 /* How long a bare-metal machine may take to reboot. A server's firmware needs minutes. */
@@ -71,10 +72,13 @@ unsigned agents_send_to_all(const struct cluster *cluster, const char *verb,
 void agents_list_events(const struct cluster *cluster, struct event_list *list, uint64_t since_ms,
                         const char *reasons[COMMAND_NODES_MAX]);
 
-/* Make `public_key` the read-only key (monitor.h), revoking the previous one. DEGRADED: a host was
+/* Make `public_key` the key of that kind, revoking the previous one. DEGRADED: a host was
  * not updated. FAILED: this key was revoked. Both are reported. */
 MUST_CHECK enum outcome agents_send_monitor(const struct cluster *cluster,
+                                            const struct monitor_kind *kind,
                                             const uint8_t public_key[IDENTITY_PUBLIC_BYTES]);
+/* FAILED, reported: an agent has not confirmed it. */
+MUST_CHECK enum outcome agents_revoke_follow_key(const struct cluster *cluster);
 
 /* Record the time of a backup on all reachable hosts. */
 void agents_note_backup(const struct cluster *cluster, bool is_file);
