@@ -47,8 +47,8 @@ struct slot {
     enum slot_state claim; /* from PROOF on: the state after the handshake */
     uint8_t key[IDENTITY_PUBLIC_BYTES];
     const struct monitor_key *monitor; /* which of the server's it claims, or NULL */
-    size_t guest_bytes; /* received; GUEST_BYTES_MAX after its request */
-    bool holds_request; /* `request` has not been accepted yet */
+    size_t guest_bytes;                /* received; GUEST_BYTES_MAX after its request */
+    bool holds_request;                /* `request` has not been accepted yet */
     struct owner_event request;
     struct owner_link *link; /* NULL before PROOF */
     size_t handshake_bytes;

@@ -18,8 +18,8 @@ builtin_step builtin_serve_log, builtin_serve_events, builtin_serve_members, bui
 builtin_step builtin_serve_follow_key;
 
 /* backup.c */
-builtin_step builtin_serve_disk, builtin_serve_disk_keys, builtin_serve_uncache, builtin_serve_backup,
-    builtin_serve_backup_file, builtin_serve_follow;
+builtin_step builtin_serve_disk, builtin_serve_disk_keys, builtin_serve_uncache,
+    builtin_serve_backup, builtin_serve_backup_file, builtin_serve_follow;
 
 /* configuration.c */
 builtin_step builtin_serve_has_keys, builtin_serve_settings, builtin_serve_configure;

@@ -255,7 +255,11 @@ static const char *take_key(struct agent *agent, const char *text, bool follows)
         file_write(file, text, strlen(text)) != 0) {
         return "error IO_ERROR the host cannot keep it; has its disk room?\n";
     }
-    (follows ? owner_server_set_follow_key : owner_server_set_monitor)(agent->listener.server, next);
+    if (follows) {
+        owner_server_set_follow_key(agent->listener.server, next);
+    } else {
+        owner_server_set_monitor(agent->listener.server, next);
+    }
     return "ok\n";
 }
 

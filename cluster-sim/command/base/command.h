@@ -33,7 +33,7 @@ struct command {
 
     const struct command_option *deadline; /* the option that limits its run time, or NULL */
     unsigned needs;                        /* enum command_need, combined with | */
-    bool looks; /* read-only, so allowed with the monitor's key (monitor.h) */
+    bool looks;   /* read-only, so allowed with the monitor's key (monitor.h) */
     bool follows; /* allowed with a follow key */
     /* Whether DIR first adopts a later roster, for handlers that do not (roster/client.h).
      * REFRESH_HOSTS: only for a cluster on hosts, and the command continues if that fails. */

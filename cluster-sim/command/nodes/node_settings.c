@@ -66,7 +66,7 @@ enum outcome node_settings_ask(const struct cluster *cluster, unsigned node,
 
 enum outcome node_settings_take(struct cluster *cluster, unsigned node)
 {
-    struct agent_settings own;
+    struct agent_settings own = {0};
     TRY(node_settings_ask(cluster, node, &own));
     cluster->world_memory_mib = own.world_mib;
     cluster->program_mib = own.program_mib;

@@ -331,8 +331,8 @@ static enum outcome refuse_admin_keys(struct repository *repository)
         backup_content_free(&content);
         if (has_key) {
             return outcome_fail(OUTCOME_FAILED,
-                                "backup %s in %s has an administrator's key, which this service must "
-                                "not get; use another repository, with another passphrase",
+                                "backup %s in %s has an administrator's key, which this service "
+                                "must not get; use another repository, with another passphrase",
                                 entry->id, repository->shown);
         }
     }
