@@ -87,8 +87,8 @@ def look_for_slow_clients() -> None:
 
 def check_process() -> None:
     if session.PLANT or not session.is_interpreter():
-        raise RuntimeError("only the process that sessions share can listen; it also passes on the "
-                           "calls for this one's tokens")
+        raise RuntimeError("only the process that sessions share can listen, so call this in a "
+                           "session without a control loop; the port also takes this one's tokens")
 
 
 def port_of(number: int) -> Port:
