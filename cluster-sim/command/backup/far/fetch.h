@@ -10,7 +10,7 @@
  * the same two. If it is interrupted, the next call continues. */
 MUST_CHECK enum outcome far_fetch(const char *remote, const char *repository);
 
-/* Wait a moment for a file whose upload may be under way, and copy it again. False: that is futile,
+/* Wait briefly for a file whose upload may be under way, and copy it again. False: that is futile,
  * as nothing was fetched, or these calls have had their ten seconds. */
 bool far_fetch_again(const char *name);
 
