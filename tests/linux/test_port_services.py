@@ -11,6 +11,9 @@ from linux_world import LinuxWorld
 from system_files import archive, programs
 from port_client import Run
 
+BULK_BYTES = 1 << 20
+REQUESTS_MIN = 9  # more than half of PORT_INPUT_PIPE_BYTES_MAX is requested
+
 
 class Programs(unittest.TestCase):
     def setUp(self):
@@ -140,6 +143,84 @@ class Programs(unittest.TestCase):
         for i, run in enumerate(runs):
             run.type(b"\n")
             self.assertEqual(run.end(), (f"{i}\n", "", 0))
+
+
+class Holding(Run):
+    """Sends a MiB, and then answers requests for input only when it is told to."""
+
+    def __init__(self, world, source):
+        super().__init__(world, "/bin/sh", "-c", source)
+        self.held, self.sent_bytes = [], 0
+
+    def give(self):
+        self.held.append(self.asked)
+        if self.sent_bytes < BULK_BYTES:
+            self.answer()
+
+    def answer(self):
+        for count in self.held:
+            self.client.send(b"i %d\n" % count + b"x" * count)
+            self.sent_bytes += count
+        self.held = []
+
+    def await_requests(self):
+        while len(self.held) < REQUESTS_MIN:
+            assert self.more(), (self.held, self.errors, self.refusal)
+
+    def terminate(self):
+        self.send("s 15\n")
+        while self.signal != 15:
+            assert self.more(), (self.status, self.signal, self.refusal)
+
+
+class BulkInput(unittest.TestCase):
+    def setUp(self):
+        self.world = LinuxWorld(programs("/bin/sh", "/usr/bin/head", "/usr/bin/sleep",
+                                         "/usr/bin/wc", "/usr/bin/perl"))
+        self.addCleanup(self.world.stop)
+
+    def test_several_requests_are_open_and_all_input_arrives(self):
+        run = Holding(self.world, "wc -c")
+        run.await_requests()
+        self.assertEqual(run.held, [65536] * REQUESTS_MIN)
+        run.held.pop()
+        run.answer()
+        run.send("i 0\n")
+        run.until(b"\n")
+        self.assertEqual(int(run.output), run.sent_bytes)
+
+    def test_a_signal_overtakes_all_that_was_requested(self):
+        run = Holding(self.world, f"head -c {BULK_BYTES + 1} >/dev/null; exec sleep 1000")
+        run.await_requests()
+        run.answer()
+        run.terminate()
+        self.assertEqual(run.errors, b"")
+
+    def test_the_connection_outlives_the_program_until_requested_input_has_come(self):
+        run = Holding(self.world, "wc -c")
+        run.await_requests()
+        run.terminate()
+        run.send("s 15\nw 80x24\n")
+        run.answer()
+        self.assertEqual(run.client.socket.recv(1), b"")  # and no reset
+
+    def test_input_that_was_requested_arrives_although_the_pipe_has_shrunk(self):
+        script = """$SIG{USR1} = sub { fcntl STDIN, 1031, 4096 or die; syswrite STDERR, "shrunk" };
+            while (($got = sysread STDIN, $_, 65536) ne 0) {
+                syswrite STDOUT, " " if ($all += $got) == $ARGV[0] }
+            print "$all\\n";"""
+        run = Holding(self.world, f"LC_ALL=C exec perl -e '{script}' {BULK_BYTES}")
+        run.until(b" ")
+        run.await_requests()
+        run.send("s 10\n")
+        while not run.errors:
+            self.assertTrue(run.more())
+        self.assertEqual(run.errors, b"shrunk")
+        run.held.pop()
+        run.answer()
+        run.send("i 0\n")
+        run.until(b"\n")
+        self.assertEqual(int(run.output), run.sent_bytes)
 
 
 class Others(unittest.TestCase):

@@ -9,12 +9,13 @@
 
 void exec_input_ask(struct exec_input *input, uint64_t most)
 {
+    input->requests++;
     input->wanted = most < EXEC_INPUT_BYTES_MAX ? (size_t)most : EXEC_INPUT_BYTES_MAX;
 }
 
 bool exec_input_is_wanted(const struct exec_input *input)
 {
-    return input->wanted > 0;
+    return input->requests > 0;
 }
 
 void exec_input_read(struct exec_input *input)
@@ -32,7 +33,7 @@ void exec_input_read(struct exec_input *input)
     input->from = EXEC_INPUT_HEAD_BYTES - head_bytes;
     memcpy(input->bytes + input->from, head, head_bytes);
     input->filled = EXEC_INPUT_HEAD_BYTES + bytes;
-    input->wanted = 0;
+    input->requests = bytes > 0 ? input->requests - 1 : 0;
 }
 
 bool exec_input_waits(const struct exec_input *input)

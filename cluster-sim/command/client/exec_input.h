@@ -11,7 +11,8 @@ enum { EXEC_INPUT_HEAD_BYTES = 16, EXEC_INPUT_BYTES_MAX = 65536 };
 
 /* Initialize with zeros. */
 struct exec_input {
-    size_t wanted;       /* bytes that the program has requested; 0: none */
+    unsigned requests;   /* that are open; each is for one frame */
+    size_t wanted;       /* bytes of the last one */
     size_t from, filled; /* the unsent range of `bytes` */
     char bytes[EXEC_INPUT_HEAD_BYTES + EXEC_INPUT_BYTES_MAX];
 };

@@ -337,7 +337,7 @@ static bool carry(struct run *run)
     struct exec_input *input = &run->input;
     const struct shell_program *program = run->program;
     if ((program->no_input || program->is_viewer) && exec_input_is_wanted(input)) {
-        input->wanted = 0;
+        input->requests = 0;
         return say(run, "i 0\n");
     }
     bool sends = exec_input_waits(input);

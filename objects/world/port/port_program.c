@@ -13,7 +13,8 @@
  *   s SIGNAL      for the program and its group
  *   w COLSxROWS   new terminal size
  *
- * It sends only requested input, so signals are never delayed. Closing its end disconnects it. */
+ * It sends only requested input, so signals are never delayed. Once it has sent a large frame,
+ * several requests can be open. Closing its end disconnects it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,10 @@ struct request {
     size_t request_bytes, taken;
     struct run *run; /* NULL: over, or it has not begun */
     bool asked;
-    size_t input_bytes; /* that come next */
+    uint8_t asked_ahead; /* open requests besides that one */
+    bool is_bulk;        /* a frame of PORT_BULK_BYTES has come */
+    bool lingers;        /* over, but requested input is on its way */
+    size_t input_bytes;  /* that come next */
 };
 
 /* --- Frames to the client --------------------------------------------------------------------- */
@@ -63,21 +67,45 @@ static size_t output(void *connection, bool errors, const char *text, size_t byt
     return say_frame(connection, errors ? 'e' : 'o', text, bytes) ? bytes : 0;
 }
 
-static void ask(void *connection, size_t bytes_max)
+static unsigned frames_due(const struct request *request)
+{
+    return (unsigned)request->asked + request->asked_ahead + (request->input_bytes > 0);
+}
+
+static void take_frames(struct connection *connection, struct request *request);
+
+static void ask(void *connection, size_t room)
 {
     struct request *request = connection_state(connection);
-    if (!request->asked && request->input_bytes == 0)
-        request->asked = say_number(connection, 'i', (unsigned)bytes_max);
+    const size_t bytes = room < PORT_INPUT_BYTES ? room : PORT_INPUT_BYTES;
+    const size_t ahead = room < PORT_INPUT_PIPE_BYTES_MAX ? room : PORT_INPUT_PIPE_BYTES_MAX;
+    const size_t frames = request->is_bulk ? ahead / bytes : 1;
+    const bool is_due = frames_due(request) <= frames / 2; /* together, as output ends an epoch */
+    while (is_due && frames_due(request) < frames && say_number(connection, 'i', (unsigned)bytes)) {
+        request->asked_ahead += request->asked;
+        request->asked = true;
+    }
+    if (request->input_bytes > 0) /* it waits if the program has shrunk its pipe */
+        take_frames(connection, request);
+}
+
+/* Input that reaches a closed connection resets it, and the client would lose the last output. */
+static void close_when_quiet(struct connection *connection, struct request *request)
+{
+    request->lingers = request->is_bulk && frames_due(request) > 0;
+    if (!request->lingers)
+        connection_close(connection);
 }
 
 static bool ended(void *connection, int status)
 {
+    struct request *request = connection_state(connection);
     unsigned signal = (unsigned)status & 127;
     if (!say_number(connection, signal != 0 ? 'k' : 'x',
                     signal != 0 ? signal : (unsigned)status >> 8 & 255))
         return false;
-    ((struct request *)connection_state(connection))->run = NULL;
-    connection_close(connection);
+    request->run = NULL;
+    close_when_quiet(connection, request);
     return true;
 }
 
@@ -115,10 +143,10 @@ static void take_input(struct connection *connection, struct request *request)
     while (request->input_bytes > 0 && taken > 0) {
         size_t most = request->input_bytes < sizeof input ? request->input_bytes : sizeof input;
         bytes = connection_peek(connection, 0, input, most);
-        taken = bytes == 0 ? 0 : run_type(request->run, input, bytes);
+        taken = bytes == 0 || request->lingers ? bytes : run_type(request->run, input, bytes);
         connection_take(connection, taken);
         request->input_bytes -= taken;
-        if (taken == sizeof input)
+        if (taken > 0 && request->is_bulk)
             connection_widen(connection);
     }
 }
@@ -132,21 +160,27 @@ static bool take_line(struct request *request, struct words words)
     if (!words_take(&words, &kind) || !words_take(&words, &value) || !words_end(&words))
         return false;
     if (word_is(kind, "w") && word_size(value, &columns, &rows)) {
-        run_resize(request->run, columns, rows);
+        if (!request->lingers)
+            run_resize(request->run, columns, rows);
         return true;
     }
     if (!word_number(value, &number))
         return false;
     if (word_is(kind, "s") && number > 0 && number < SIGNALS_END) {
-        run_signal(request->run, (int)number);
+        if (!request->lingers)
+            run_signal(request->run, (int)number);
         return true;
     }
     if (!word_is(kind, "i") || !request->asked || number > PORT_INPUT_BYTES)
         return false;
-    request->asked = false;
+    request->asked = request->asked_ahead > 0;
+    request->asked_ahead -= request->asked;
     request->input_bytes = number;
-    if (number == 0)
+    request->is_bulk |= number >= PORT_BULK_BYTES;
+    if (number == 0 && !request->lingers)
         run_end_input(request->run);
+    if (number >= PORT_BULK_BYTES && !request->lingers)
+        run_widen_input(request->run);
     return true;
 }
 
@@ -173,8 +207,10 @@ static void arrived(struct connection *connection)
     struct request *request = connection_state(connection);
     if (request->launch_request != NULL)
         take_request(connection, request);
-    if (request->run != NULL)
+    if (request->run != NULL || request->lingers)
         take_frames(connection, request);
+    if (request->lingers)
+        close_when_quiet(connection, request);
     if (connection_peer_closed(connection))
         connection_close(connection);
 }

@@ -10,10 +10,14 @@
 #define PORT_RUNS_STATIC 160u             /* further ones are on the heap */
 #define PORT_WORDS_MAX 4096u              /* arguments and variables of a program */
 #define PORT_PIECE_BYTES 4096u            /* output per frame */
-/* Input requested at a time, for a pipe and for a terminal. Each request costs a commit. Only what
+/* Input for one request, to a pipe and to a terminal. A request waits for a commit. Only what
  * fits is requested, so a signal never queues behind input. */
 #define PORT_INPUT_BYTES 65536u
 #define PORT_TYPED_BYTES 16384u
+/* Each frame of at least this size doubles the program's input pipe, up to more than a TCP window.
+ * A client that reads a full pipe can get less than 64 KiB. */
+#define PORT_BULK_BYTES (PORT_INPUT_BYTES / 2)
+#define PORT_INPUT_PIPE_BYTES_MAX (16 * PORT_INPUT_BYTES)
 
 /* From SIGHUP to SIGKILL when a session is ended: an editor saves what it has. */
 #define LOGIN_HANG_UP_MS 2000

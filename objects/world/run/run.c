@@ -243,6 +243,16 @@ size_t run_type(struct run *run, const char *input, size_t bytes)
     return taken == -EPIPE ? bytes : taken < 0 ? 0 : (size_t)taken;
 }
 
+void run_widen_input(struct run *run)
+{
+    if (run->ends[0] == NULL)
+        return;
+    struct pipe *pipe = pipe_of(run->ends[0]);
+    const size_t bytes = 2 * (size_t)pipe_control_bytes(run->ends[0], false, 0);
+    if (bytes <= PORT_INPUT_PIPE_BYTES_MAX && pipe_reserve(pipe, bytes - pipe_bytes(pipe)))
+        (void)pipe_control_bytes(run->ends[0], true, bytes);
+}
+
 void run_end_input(struct run *run)
 {
     close_end(run, 0);
@@ -322,8 +332,7 @@ static void ask_for_input(struct run *run)
         if (run_room(run) >= PORT_TYPED_BYTES)
             run->handler->ask(run->client, PORT_TYPED_BYTES);
     } else if (run->ends[0] != NULL && pipe_is_wanted(pipe_of(run->ends[0]))) {
-        const size_t room = run_room(run);
-        run->handler->ask(run->client, room < PORT_INPUT_BYTES ? room : PORT_INPUT_BYTES);
+        run->handler->ask(run->client, run_room(run));
     }
 }
 

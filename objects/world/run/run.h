@@ -28,7 +28,7 @@ struct run_handler {
     size_t (*output)(void *client, bool errors, const char *text, size_t bytes);
     /* Delivers the wait4(2) status, after which the run is gone. False: retry later. */
     bool (*ended)(void *client, int status);
-    /* Requests input. Repeated until some arrives. */
+    /* Requests input, for which there is `bytes_max` of room. Repeated until some arrives. */
     void (*ask)(void *client, size_t bytes_max);
 };
 
@@ -61,6 +61,8 @@ int run_process(const struct run *run);
 size_t run_type(struct run *run, const char *input, size_t bytes);
 /* Bytes of input that it would accept now. */
 size_t run_room(const struct run *run);
+/* Doubles the input pipe of a program that reads in bulk, within its limit and the free memory. */
+void run_widen_input(struct run *run);
 void run_end_input(struct run *run);
 /* Signals the program and its process group. */
 void run_signal(struct run *run, int number);

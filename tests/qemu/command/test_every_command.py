@@ -5,6 +5,7 @@ a test checks; `Coverage` fails when the table of commands has one that no test 
 """
 
 import filecmp
+import hashlib
 import json
 import os
 import re
@@ -127,6 +128,13 @@ class OneNode(Commands):
         self.assertEqual((result.returncode, result.stdout, result.stderr), (7, "in\n", "error\n"))
         self.assertEqual(self.cluster.command("exec", "open('/tmp/shared').read()"), "'in\\n'\n")
         self.assertExit(self.cluster.try_command("exec", "1 / 0"), FAILED)
+
+    @covers("shell")
+    def test_shell_takes_bulk_input_and_loses_no_output_if_the_program_leaves_the_rest(self):
+        text = os.urandom(2 << 20).hex()
+        for script, read in ("md5sum", text), ("head -c 3000000 | md5sum", text[:3000000]):
+            said = self.cluster.command("shell", "--", "sh", "-c", script, stdin=text)
+            self.assertEqual(said, hashlib.md5(read.encode()).hexdigest() + "  -\n")
 
     @covers("attach")
     def test_attach_is_a_prompt_whose_session_outlives_it(self):
