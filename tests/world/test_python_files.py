@@ -56,6 +56,15 @@ class Files(world.WorldTest):
         self.assertEqual(f"3.{minor}", world.PYTHON)
         return is_due == "1", int(outdated)
 
+    def freed_bytes(self, request):
+        client = self.world.connect(first=request)
+        self.addCleanup(client.close)
+        return int(re.search(rb"\nY \d+ \d \d+ (\d+)\n", client.read_to_end())[1])
+
+    def test_files_are_measured_only_on_request(self):
+        self.assertEqual(self.freed_bytes(b"system 0\n"), 0)
+        self.assertGreater(self.freed_bytes(b"system python\n"), 10 << 20)
+
     def count_retired(self):
         self.world.look()
         return int(self.world.value("len(__import__('os').listdir('/usr/lib/eidolon/retired'))"))

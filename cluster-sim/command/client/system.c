@@ -101,12 +101,13 @@ enum outcome system_add(const struct cluster *cluster, const char *what, int tar
     return outcome;
 }
 
-enum outcome system_ask(const struct cluster *cluster, const char *what, struct system_look *look)
+static enum outcome ask(const struct cluster *cluster, const char *what, const char *request,
+                        struct system_look *look)
 {
     static struct remote remote;
     char line[REMOTE_LINE_BYTES_MAX];
     *look = (struct system_look){.state = SYSTEM_UNKNOWN};
-    enum outcome outcome = remote_greet(&remote, cluster, what, "system 0\n", "p 1", "p ", line);
+    enum outcome outcome = remote_greet(&remote, cluster, what, request, "p 1", "p ", line);
     while (outcome == OUTCOME_OK && remote_continues(&remote)) {
         outcome = remote_read_line(&remote, line);
         if (outcome == OUTCOME_OK) {
@@ -115,6 +116,17 @@ enum outcome system_ask(const struct cluster *cluster, const char *what, struct 
     }
     remote_close(&remote);
     return outcome;
+}
+
+enum outcome system_ask(const struct cluster *cluster, const char *what, struct system_look *look)
+{
+    return ask(cluster, what, "system 0\n", look);
+}
+
+enum outcome system_ask_python(const struct cluster *cluster, const char *what,
+                               struct system_look *look)
+{
+    return ask(cluster, what, "system python\n", look);
 }
 
 enum outcome system_request(const struct cluster *cluster, const char *what, const char *request,

@@ -13,6 +13,9 @@ MUST_CHECK enum outcome system_add(const struct cluster *cluster, const char *wh
 /* As system_look, but waits as long as any other request. FAILED: reported. */
 MUST_CHECK enum outcome system_ask(const struct cluster *cluster, const char *what,
                                    struct system_look *look);
+/* Also sets `python_bytes`. The world must have the code of this release. */
+MUST_CHECK enum outcome system_ask_python(const struct cluster *cluster, const char *what,
+                                          struct system_look *look);
 
 /* The release of a world's Linux layer, compared with the command's. CURRENT includes later ones. */
 enum system_age { SYSTEM_CURRENT, SYSTEM_PREVIOUS, SYSTEM_OLDER };

@@ -1,6 +1,7 @@
 /* Uploads of the root file system, as a tar archive of BYTES.
  *
  *   system BYTES     the root file system, for a world that has none; `system 0` only queries
+ *   system python    as `system 0`, with the BYTES of `Y`, which cost a walk over Python's files
  *   system slabinfo  the text of /proc/slabinfo; offered by `s 1` in the reply to `system 0`
  *   files BYTES      more files, replacing those of the same name
  *   tar              for tests: the root file system until end of input. The reply is a sentence
@@ -170,11 +171,15 @@ static bool matches(struct words words)
     return read_bytes(words, &bytes);
 }
 
-static bool matches_system(struct words words)
+static bool is_only(struct words words, const char *expected)
 {
     struct word word;
-    return matches(words) ||
-           (words_take(&words, &word) && word_is(word, "slabinfo") && words_end(&words));
+    return words_take(&words, &word) && word_is(word, expected) && words_end(&words);
+}
+
+static bool matches_system(struct words words)
+{
+    return matches(words) || is_only(words, "slabinfo") || is_only(words, "python");
 }
 
 static bool matches_alone(struct words words)
@@ -197,13 +202,13 @@ static void begin(struct connection *connection, uint64_t bytes, bool is_system)
     connection_expect(connection, PORT_TIMEOUT_MS);
 }
 
-static void report_memory_and_boot(struct connection *connection)
+static void report_memory_and_boot(struct connection *connection, bool measures_python)
 {
     struct text text = {0};
     installation_sweep();
     budget_report(&text);
     boot_report(&text);
-    installation_report(&text);
+    installation_report(&text, measures_python);
     if (!text.failed)
         (void)connection_write_whole(connection, text.at, text.bytes);
     text_free(&text);
@@ -222,7 +227,8 @@ static void send_slabinfo(struct connection *connection)
 static void begin_system(struct connection *connection, struct words words)
 {
     uint64_t bytes;
-    if (!read_bytes(words, &bytes)) {
+    (void)read_bytes(words, &bytes);
+    if (is_only(words, "slabinfo")) {
         send_slabinfo(connection);
         return;
     }
@@ -236,7 +242,7 @@ static void begin_system(struct connection *connection, struct words words)
         (void)connection_write_whole(connection, "\n", 1);
     }
     if (bytes == 0) {
-        report_memory_and_boot(connection);
+        report_memory_and_boot(connection, is_only(words, "python"));
         say_line(connection, "C %llu\n", cpus_count());
         if (cpus_are_short())
             say_line(connection, "W %llu\n", 1);

@@ -215,7 +215,7 @@ static uint64_t bytes_below(const char *path)
     return bytes;
 }
 
-void installation_report(struct text *text)
+void installation_report(struct text *text, bool measures)
 {
     const struct inode *program = own_inode(PYTHON_PROGRAM, false);
     bool is_due = program != NULL && retired(program->ino) != NULL, is_held = false;
@@ -227,5 +227,5 @@ void installation_report(struct text *text)
         outdated += is_old && !one->is_builtin && process_view(one) == one->exe.inode->ino;
     }
     text_add(text, "Y %u %u %u %lu\n", minor_version(), is_due, outdated,
-             is_held ? 0 : bytes_below(PYTHON_PLACE "/") + bytes_below(RETIRED "/"));
+             is_held || !measures ? 0 : bytes_below(PYTHON_PLACE "/") + bytes_below(RETIRED "/"));
 }

@@ -34,7 +34,7 @@ const char *installation_program(char path[INSTALLATION_PATH_BYTES]);
 
 /* Has the system a `python3` of another version, whose packages ours does not see? */
 bool installation_has_rival(void);
-/* Append the line `Y` of ../port/port_archive.c. */
-void installation_report(struct text *text);
+/* Append the line `Y` of ../port/port_archive.c. Its BYTES are 0 unless it `measures`. */
+void installation_report(struct text *text, bool measures);
 
 #endif

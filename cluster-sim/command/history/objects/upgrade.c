@@ -170,7 +170,8 @@ static enum outcome check_room(const struct upgrade *upgrade)
     const struct cluster *cluster = upgrade->cluster;
     const struct python_files *files = &upgrade->files;
     struct system_look look;
-    TRY(system_ask(cluster, WHAT, &look));
+    TRY(system_look_has_earlier_code(&upgrade->before) ? system_ask(cluster, WHAT, &look)
+                                                       : system_ask_python(cluster, WHAT, &look));
     const int64_t reserve = sizes_python_reserve_mib(cluster);
     int64_t programs = (int64_t)upgrade->new_mib - upgrade->old_mib + reserve;
     for (unsigned at = 0; at < look.count; at++) {

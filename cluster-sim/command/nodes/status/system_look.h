@@ -25,7 +25,7 @@ struct system_look {
     unsigned python_minor;    /* 0: unknown */
     bool python_is_due;       /* its interpreters lack the fixes of this release, */
     unsigned python_outdated; /* ... and so many other processes */
-    uint64_t python_bytes;    /* that `object upgrade` would free */
+    uint64_t python_bytes;    /* that `object upgrade` would free; only from system_ask_python */
     enum system_random random;
     enum { SCREEN_UNTOLD, SCREEN_ON_REQUEST, SCREEN_AT_BOOT } screen; /* UNTOLD: older code */
     bool python_starts; /* Python is being prestarted, and is not ready yet */
