@@ -97,6 +97,19 @@ class Proc(unittest.TestCase):
                                  "os.listdir('/proc/self/fd/%d' % os.open('/tmp', os.O_PATH))))"),
                          0)
 
+    def test_processes_come_and_go_in_a_large_proc(self):
+        self.do("def look():\n"
+                "    os._exit(int(text('/proc/self/stat').split()[0]) != os.getpid())\n"
+                "def listed():\n"
+                "    return sorted(filter(str.isdigit, os.listdir('/proc')))\n"
+                "never, _ = os.pipe()\n"
+                "for _ in range(40): child(lambda: os.read(never, 1))\n"
+                "living = listed()")
+        self.assertEqual(self.do("{outcome(look) for _ in range(40)}"), {0})
+        self.assertFalse(self.do("os.waitpid(ended := child(look), 0)\n"
+                                 "os.path.exists(f'/proc/{ended}')"))
+        self.assertEqual(self.do("listed()"), self.do("living"))
+
     def test_a_fixed_setting_accepts_only_its_value(self):
         self.do("setting = os.open('/proc/sys/net/ipv4/ip_forward', os.O_WRONLY | os.O_TRUNC)")
         self.assertEqual(self.do("os.write(setting, b'0')"), 1)

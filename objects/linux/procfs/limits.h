@@ -10,7 +10,8 @@
 #define PROC_STATUS_PAGES 262144   /* file pages that status and statm check: 1 GiB */
 #define PROC_MEMINFO_REGIONS 65536 /* regions scanned; the rest count as committed */
 
-#define PROC_RELISTED_MAX 256      /* up to this size, a lookup refreshes the whole directory */
+#define PROC_RELISTED_MAX 64       /* up to this size, a lookup refreshes the whole directory */
+#define PROC_ADDED_MAX 32          /* processes added singly, before a listing drops ended ones */
 #define PROC_DESCRIPTORS_MAX 65536 /* listed in fd/ without yielding; a lookup finds all */
 
 /* A path may lead through thousands of directories, and each is brought up to date on the way. Once

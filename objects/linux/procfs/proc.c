@@ -284,11 +284,17 @@ static bool refresh_one(struct inode *dir, const char *name)
         return is_numeric && process != NULL && number_file(process, (int)number) != NULL &&
                proc_add_number(dir, (int)number, what, process, (int)number) != NULL;
     }
-    const struct dentry *dentry = file == &directories[ALL] ? directory_lookup(dir, name) : NULL;
-    if (dentry == NULL || !is_numeric)
+    if (file != &directories[ALL])
+        return false;
+    const struct dentry *dentry = directory_lookup(dir, name);
+    if (!is_numeric)
         return dentry != NULL;
-    const struct process *process = proc_process(dentry->inode);
-    return process != NULL && proc_pid(dir, process->id) == number &&
+    if (dentry == NULL && dir->entries % PROC_ADDED_MAX == 0)
+        return false;
+    /* Many programs look into /proc/self when they start. */
+    const struct process *process =
+        dentry != NULL ? proc_process(dentry->inode) : process_current();
+    return process != NULL && number > 0 && proc_pid(dir, process->id) == number &&
            proc_add_number(dir, (int)number, PROC_A_PROCESS, process, 0) != NULL;
 }
 
