@@ -34,7 +34,7 @@ class Processes(contextlib.ExitStack):
 
     def __init__(self, server):
         super().__init__()
-        self.server = server
+        self.server, self.pids = server, []
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
@@ -61,11 +61,12 @@ class Processes(contextlib.ExitStack):
             self.command(line), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
             **self.options))
         self.callback(process.send_signal, stop)
+        self.pids.append(process.pid)
 
 
 @contextlib.contextmanager
 def redis():
-    """Yields the primary's address."""
+    """Yields the primary's address and process id."""
     with Processes("redis") as group:
         ports = free_ports(3)
         for port in ports:
@@ -74,12 +75,12 @@ def redis():
                         "--repl-diskless-sync-delay 0"
                         + f" --replicaof {HOST} {ports[0]}" * (port != ports[0]))
         wait_until(lambda: servers.redis_replicas((HOST, ports[0])) == 2, "Redis has its replicas")
-        yield HOST, ports[0]
+        yield (HOST, ports[0]), group.pids[0]
 
 
 @contextlib.contextmanager
 def postgres():
-    """Yields the primary's address. servers.load_postgres makes the followers synchronous."""
+    """Yields as `redis` does. servers.load_postgres makes the followers synchronous."""
     with Processes("postgres") as group:
         ports, data = free_ports(3), "var/lib/postgresql/15/main"
         for name, text in (("postgresql.conf", "shared_buffers = 128MB\n"), ("pg_ident.conf", ""),
@@ -95,7 +96,7 @@ def postgres():
                         "--unix_socket_directories=", signal.SIGQUIT)
             wait_until(lambda port=port: servers.client("psql", (HOST, port), "-Atc", "select 1",
                                                         check=False), "PostgreSQL answers")
-        yield HOST, ports[0]
+        yield (HOST, ports[0]), group.pids[0]
 
 
 def leads_etcd(port):
@@ -107,7 +108,7 @@ def leads_etcd(port):
 
 @contextlib.contextmanager
 def etcd():
-    """Yields a function of connections and seconds, which returns the leader's puts a second."""
+    """Yields a function of connections and seconds that makes puts, and the leader's process id."""
     with Processes("etcd") as group:
         ports = free_ports(6)
         urls = [f"http://{HOST}:{port}" for port in ports]
@@ -126,6 +127,7 @@ def etcd():
             said = group.run(f"usr/bin/h2load -c {connections} -D {seconds} -d put "
                              "-H content-type:application/grpc "
                              f"http://{HOST}:{leader}/etcdserverpb.KV/Put")
-            return int(re.search(r"(\d+) succeeded, 0 failed", said)[1]) / seconds
+            return {"count": int(re.search(r"(\d+) succeeded, 0 failed", said)[1]),
+                    "seconds": seconds}
 
-        yield put
+        yield put, group.pids[ports.index(leader)]

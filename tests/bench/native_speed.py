@@ -6,6 +6,7 @@ are in RAM, or on the file system of `build`. Measurements of `make bench-peers`
 
 import contextlib
 import functools
+import itertools
 import json
 import os
 import subprocess
@@ -86,12 +87,19 @@ def watched(cluster, work):
     return result
 
 
+def watched_peer(primary, work, *how):
+    """Adds the primary's processor time for each operation, with its time in the host's Linux."""
+    before_s = own_time.processor_s([primary])
+    result = work(*how)
+    return result | {"primary_s": (own_time.processor_s([primary]) - before_s) / result["count"]}
+
+
 def rate(result):
     return result["count"] / result["seconds"]
 
 
 def add(peers, place, work, result, note=""):
-    text = f"{place:<4} {work:<30} {rate(result):>7.0f} /s"
+    text = f"{place:<4} {work:<40} {rate(result):>7.0f} /s"
     for name in "p50", "p99":
         text += f"  {name} {show_ns(result[name + '_s'] * 1e9)}" if name + "_s" in result else ""
     text += (f"  {note}\n       each: {result['freezes']:.2f} epochs, {result['delta_pages']:.1f} "
@@ -101,12 +109,19 @@ def add(peers, place, work, result, note=""):
         parts = result.get(f"{role}_s", {})
         times = [f"{part} {show_ns(value * 1e9)}" for part, value in parts.items() if value]
         text += f"\n       {role}: {', '.join(times)}" if times else ""
+    if "own_ratio" in result:
+        text += (f"\n       the leader's own time {show_ns(result['own_s'] * 1e9)}, the primary's "
+                 f"{show_ns(result['primary_s'] * 1e9)}: {result['own_ratio']:.1f} times as much")
     peers.add("native", text, place=place, work=work, kvm=has_kvm(), **result)
 
 
-def add_beside(peers, place, work, result, peer, peer_rate):
-    result |= {"peer_per_second": peer_rate, "ratio": rate(result) / peer_rate}
-    add(peers, place, work, result, f"{peer}: {peer_rate:.0f} /s, ratio {result['ratio']:.2f}")
+def add_beside(peers, place, work, result, peer, theirs):
+    result |= {"peer_per_second": rate(theirs), "ratio": rate(result) / rate(theirs),
+               "primary_s": theirs["primary_s"]}
+    if "leader_s" in result:
+        own_s = sum(result["leader_s"][part] for part in own_time.OWN_PARTS)
+        result |= {"own_s": own_s, "own_ratio": own_s / theirs["primary_s"]}
+    add(peers, place, work, result, f"{peer}: {rate(theirs):.0f} /s, ratio {result['ratio']:.2f}")
 
 
 def run_s(peers):
@@ -127,12 +142,12 @@ def echo_server():
 def measure_echo(peers, place):
     seconds = run_s(peers)
     with disks_in(place):
-        with native_servers.etcd() as put:
-            puts = {connections: put(connections, seconds) for connections in (1, 32)}
+        with native_servers.etcd() as (put, leader):
+            puts = {case: watched_peer(leader, put, case, seconds) for case in (1, 32)}
         with echo_server() as (_, echo):
-            for connections, peer_rate in puts.items():
+            for connections, theirs in puts.items():
                 add_beside(peers, place, f"echo, {connections} connections",
-                           echo(connections, seconds), "etcd's puts", peer_rate)
+                           echo(connections, seconds), "etcd's puts", theirs)
             add(peers, place, "echo, 1000 connections", echo(1000, seconds))
             for kib in 40, 60, 1024:
                 add(peers, place, f"replies of {kib} KiB", echo(1, seconds, kib << 10))
@@ -177,20 +192,25 @@ def measure_distance(peers, place):
 def measure_redis(peers, place):
     seconds, cases = run_s(peers), (1, 32)
     with disks_in(place):
-        with native_servers.redis() as address:
-            theirs = [rate(round_trips("incr-wait", address, case, seconds)) for case in cases]
+        with native_servers.redis() as (address, primary):
+            theirs = {case: watched_peer(primary, round_trips, "incr-wait", address, case, seconds)
+                      for case in cases}
         with servers.in_world("redis", 3) as (cluster, address):
             wait_until(lambda: servers.redis_replicas(address) == 0, "Redis answers")
             round_trips("incr", address, 1, 1)
-            for case, peer_rate in zip(cases, theirs, strict=True):
+            for case in cases:
                 ours = watched(cluster,
                                lambda case=case: round_trips("incr", address, case, seconds))
                 add_beside(peers, place, f"Redis INCR, {case} connections", ours,
-                           "its own replication", peer_rate)
+                           "its own replication", theirs[case])
 
 
 def transactions(runs):
-    return dict(zip(("count", "seconds"), next(runs), strict=True))
+    """Of the time of this call: pgbench's reports also cover the time in which `perf` started."""
+    began = time.monotonic()
+    count, reported_s = next(runs)
+    seconds = time.monotonic() - began
+    return {"count": count / reported_s * seconds, "seconds": seconds}
 
 
 def add_page_cost(peers, place, result):
@@ -203,19 +223,19 @@ def add_page_cost(peers, place, result):
 
 
 def measure_postgres(peers, place):
-    how = 2, run_s(peers), [("simple-update", 1), ("simple-update", 32)]
+    how = 2, run_s(peers), list(itertools.product(servers.PGBENCH_SCRIPTS, (1, 32)))
     with disks_in(place):
-        with native_servers.postgres() as address:
+        with native_servers.postgres() as (address, primary):
             runs = servers.load_postgres(address, 2, *how)
-            theirs = {case: rate(transactions(runs)) for _, case in runs}
+            theirs = {case: watched_peer(primary, transactions, runs) for case in runs}
         with servers.in_world("postgres", 3) as (cluster, address):
             runs = servers.load_postgres(address, 0, *how)
-            for _, case in runs:
+            for case in runs:
                 ours = watched(cluster, lambda: transactions(runs))
-                add_beside(peers, place, f"PostgreSQL, {case} connections", ours,
+                add_beside(peers, place, "PostgreSQL {}, {} connections".format(*case), ours,
                            "its own replication", theirs[case])
-    if "leader_s" in ours:
-        add_page_cost(peers, place, ours)
+                if case == ("simple-update", 32) and "leader_s" in ours:
+                    add_page_cost(peers, place, ours)
 
 
 MEASUREMENTS = [(f"native-{place}-{name}", measure, place) for place in PLACES

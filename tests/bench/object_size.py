@@ -13,6 +13,7 @@ sys.dont_write_bytecode = True
 from instruments import Metrics, require_host, started_cluster  # noqa: E402 (finds tests/qemu)
 from lab import wait_until  # noqa: E402
 from native_speed import disks_in  # noqa: E402
+from own_time import processor_s  # noqa: E402
 
 COUNT, QUICK_COUNT = 1_000_000, 50_000
 IMPORTED_COUNT = 10_000
@@ -85,13 +86,6 @@ class Caller(threading.Thread):
         finally:
             self.socket.shutdown(socket.SHUT_RDWR)
             self.join()
-
-
-def processor_s(pids):
-    """Of these processes and their descendants, such as a native node's carriers."""
-    return sum(time.clock_gettime(~pid << 3 | 2)  # Linux's clock of a process
-               + processor_s(map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split()))
-               for pid in pids)
 
 
 def steps(cluster, project):

@@ -11,6 +11,7 @@ import re
 import shutil
 import signal
 import subprocess
+import time
 
 from lab import ROOT, wait_until
 
@@ -52,6 +53,17 @@ def processes(pid):
     """It and all its descendants."""
     with open(f"/proc/{pid}/task/{pid}/children") as file:
         return [pid, *(one for child in file.read().split() for one in processes(int(child)))]
+
+
+def processor_s(pids):
+    """Of these processes and their living descendants, such as a native node's carriers."""
+    seconds = 0
+    for pid in pids:
+        with (contextlib.suppress(OSError),  # it has ended
+              open(f"/proc/{pid}/task/{pid}/children") as file):
+            seconds += time.clock_gettime(~pid << 3 | 2)  # Linux's clock of a process
+            seconds += processor_s(map(int, file.read().split()))
+    return seconds
 
 
 def is_available():

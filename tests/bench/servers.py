@@ -12,10 +12,13 @@ from lab import ROOT, wait_until
 
 BUILD = os.path.join(ROOT, "build", "bench")
 SCRIPTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "server_scripts")
+SCALE = 4  # of pgbench: 400,000 accounts
+PGBENCH_SCRIPTS = {"simple-update": ("-b", "simple-update"),
+                   "pipelined": ("-f", os.path.join(os.path.dirname(SCRIPTS), "pipelined.sql"),
+                                 "-s", SCALE)}
 PORTS = {"redis": 6379, "postgres": 5432}
 PACKAGES = ("redis-server", "postgresql")
 READY_S = 300
-SCALE = 4  # of pgbench: 400,000 accounts
 WARM_TRANSACTIONS = 10  # of each connection: its process reads the catalogue during the first ones
 
 
@@ -102,7 +105,7 @@ def load_postgres(address, replicas, warm_s, run_s, cases):
                    "the standbys count", READY_S, pause_s=1)
     client(pgbench, address, "-i", "-q", "-s", SCALE)
     for script, connections in cases:
-        how = "-n", "-b", script, "-M", "prepared", "-c", connections
+        how = "-n", *PGBENCH_SCRIPTS[script], "-M", "prepared", "-c", connections
         with progress(pgbench, address, *how) as seconds:
             pass_by(seconds, warm_s, WARM_TRANSACTIONS * connections)
             yield script, connections
