@@ -3,6 +3,8 @@
 import pathlib
 
 import follow_key
+import kernel_slots
+import kernel_variants
 import lab
 import metal
 from lab import DEGRADED, EIDOLON, FAILED, OK
@@ -15,12 +17,34 @@ TIMERS = ("--heartbeat", "200", "--election-timeout", "2000")
 
 
 @release
-class MetalFollow(metal.TestCase):
+class MetalFollow(kernel_slots.TestCase):
+    def follow(self):
+        """Returns the directory with the key."""
+        place = pathlib.Path(self.place)
+        key, self.far = lab.Cluster(str(place / "key")), place / "far"
+        (place / "words").write_text("only for this test\n")
+        self.secret = "--passphrase-file", place / "words"
+        self.plant.command("monitor-key", key.directory, "--follow")
+        self.service = self.enterContext(Process(
+            [EIDOLON, "backup", key.directory, place / "vault", "--follow", "--to", self.far,
+             "--every", "1s", *self.secret]))
+        return key
+
     def write(self, text):
         self.plant.execute(f"root.text = {text!r}; open('/root/text', 'w').write(root.text)")
         wait_for(self.service, lambda: self.plant.status()["far_copy_behind_ms"] == 0,
                  "the copy is level", metal.BOOT_S, pause_s=1)
         self.assertEqual(lab.eidolon("get", self.far, "/root/text", "-", *self.secret).stdout, text)
+
+    def test_it_follows_through_an_upgrade(self):
+        self.install_alone().power_on()
+        self.start_world()
+        self.follow()
+        self.write("before")
+        good = kernel_variants.good(self.place)
+        self.upgrade(good, OK)
+        self.assertRuns(good)
+        self.write("after")
 
     def test_it_follows_through_faults_obeys_a_take_over_and_is_revoked(self):
         place = pathlib.Path(self.place)
@@ -32,13 +56,7 @@ class MetalFollow(metal.TestCase):
             machine.wait_log("net: node")
         plant.start(metal.BOOT_S)
         plant.wait_ok(metal.BOOT_S)
-        key, self.far = lab.Cluster(str(place / "key")), place / "far"
-        (place / "words").write_text("only for this test\n")
-        self.secret = "--passphrase-file", place / "words"
-        plant.command("monitor-key", key.directory, "--follow")
-        self.service = self.enterContext(Process(
-            [EIDOLON, "backup", key.directory, place / "vault", "--follow", "--to", self.far,
-             "--every", "1s", *self.secret]))
+        key = self.follow()
         self.write("first")
         follow_key.assert_refusals(self, lab.eidolon, key.directory)
         plant.command("keys", "rotate")
