@@ -11,6 +11,7 @@ import dis
 import functools
 import os
 import types
+import weakref
 from collections.abc import Iterator
 from types import CodeType
 from typing import Any
@@ -21,22 +22,36 @@ from _sessions import classes, modules, revision, statements, wishes
 
 MODULE = "<module>"
 
+Places = dict[tuple[str, int], dict[Any, CodeType]]  # by name and first line, then by position
+known_places: dict[int, tuple[Places, object]] = {}  # by the id of a compiled source
+
 
 def compiled(text: str | bytes, file: str, mode: str, flags: int) -> CodeType:
     code = compile(text, file, mode, flags | ast.PyCF_ALLOW_TOP_LEVEL_AWAIT, dont_inherit=True)
     return _world.keep_source(code, text)  # type: ignore[no-any-return]
 
 
+def places_in(whole: CodeType) -> Places:
+    """Read once for all its functions, and kept while it lives."""
+    key, indexes = id(whole), known_places
+    if key not in indexes:
+        places: Places = {}
+        for parent in statements.with_nested([whole]):
+            has_code = CodeType in map(type, parent.co_consts)
+            for step in dis.get_instructions(parent) if has_code else ():
+                if step.positions and type(one := step.argval) is CodeType:
+                    at = step.positions.lineno, step.positions.col_offset
+                    places.setdefault((one.co_name, one.co_firstlineno), {})[at] = one
+        indexes[key] = places, weakref.ref(whole, lambda _: indexes.pop(key, None))
+    return indexes[key][0]
+
+
 def namesakes(whole: CodeType, name: str, line: int) -> list[CodeType]:
     """From left to right, since versions differ in how they nest and order their constants."""
-    def is_wanted(one: object) -> bool:
-        return type(one) is CodeType and (one.co_name, one.co_firstlineno) == (name, line)
-
-    found: dict[Any, CodeType] = {
-        (step.positions.lineno, step.positions.col_offset): step.argval
-        for parent in statements.with_nested([whole]) if any(map(is_wanted, parent.co_consts))
-        for step in dis.get_instructions(parent) if step.positions and is_wanted(step.argval)}
-    return [whole] if name == MODULE else [found[at] for at in sorted(found)]
+    if name == MODULE:
+        return [whole]
+    found = places_in(whole).get((name, line), {})
+    return [found[at] for at in sorted(found)]
 
 
 def pick(whole: CodeType, name: str, line: int, index: int, outline: list[Any]) -> CodeType:
