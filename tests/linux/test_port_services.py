@@ -148,8 +148,8 @@ class Programs(unittest.TestCase):
 class Holding(Run):
     """Sends a MiB, and then answers requests for input only when it is told to."""
 
-    def __init__(self, world, source, more=("b",)):
-        super().__init__(world, "/bin/sh", "-c", source, more=more)
+    def __init__(self, world, source):
+        super().__init__(world, "/bin/sh", "-c", source)
         self.held, self.sent_bytes = [], 0
 
     def give(self):
@@ -188,13 +188,6 @@ class BulkInput(unittest.TestCase):
         run.send("i 0\n")
         run.until(b"\n")
         self.assertEqual(int(run.output), run.sent_bytes)
-
-    def test_a_client_that_does_not_count_requests_gets_one_at_a_time(self):
-        run = Holding(self.world, "wc -c", more=())
-        while not run.held:
-            self.assertTrue(run.more())
-        run.terminate()
-        self.assertEqual(run.held, [65536])
 
     def test_a_signal_overtakes_all_that_was_requested(self):
         run = Holding(self.world, f"head -c {BULK_BYTES + 1} >/dev/null; exec sleep 1000")

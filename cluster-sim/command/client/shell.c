@@ -118,7 +118,6 @@ static char *write_request(const struct shell_program *program, const char *term
     for (int at = 0; at < program->count; at++) {
         fprintf(texts, "a%s%c", program->words[at], 0);
     }
-    fprintf(texts, "b%c", 0);
     if (program->directory != NULL) {
         fprintf(texts, "d%s%c", program->directory, 0);
     }

@@ -13,8 +13,8 @@
  *   s SIGNAL      for the program and its group
  *   w COLSxROWS   new terminal size
  *
- * It sends only requested input, so signals are never delayed. If its launch request has `b`,
- * several requests can be open after a large frame. Closing its end disconnects it. */
+ * It sends only requested input, so signals are never delayed. Once it has sent a large frame,
+ * several requests can be open. Closing its end disconnects it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,6 @@
 #include "objects/world/port/limits.h"
 #include "objects/world/run/limits.h"
 #include "objects/world/run/run.h"
-#include "objects/world/run/run_start.h"
 
 #define SIGNALS_END 65
 
@@ -37,7 +36,6 @@ struct request {
     uint8_t asked_ahead; /* open requests besides that one */
     bool is_bulk;        /* a frame of PORT_BULK_BYTES has come */
     bool lingers;        /* over, but requested input is on its way */
-    bool counts_asks;    /* the launch request has `b` */
     size_t input_bytes;  /* that come next */
 };
 
@@ -132,7 +130,6 @@ static void take_request(struct connection *connection, struct request *request)
     char *launch_request = request->launch_request;
     request->launch_request = NULL;
     connection_expect(connection, 0);
-    request->counts_asks = request_has(launch_request, request->request_bytes, 'b');
     request->run =
         run_begin(&run_handler_framed, connection, launch_request, request->request_bytes);
     if (request->run == NULL)
@@ -179,11 +176,10 @@ static bool take_line(struct request *request, struct words words)
     request->asked = request->asked_ahead > 0;
     request->asked_ahead -= request->asked;
     request->input_bytes = number;
-    const bool is_large = request->counts_asks && number >= PORT_BULK_BYTES;
-    request->is_bulk |= is_large;
+    request->is_bulk |= number >= PORT_BULK_BYTES;
     if (number == 0 && !request->lingers)
         run_end_input(request->run);
-    if (is_large && !request->lingers)
+    if (number >= PORT_BULK_BYTES && !request->lingers)
         run_widen_input(request->run);
     return true;
 }

@@ -45,7 +45,6 @@ struct run_handler {
  *   t COLSxROWS    allocate a terminal of this size
  *   n NAME         a variable that names that terminal
  *   k              keep running after a disconnect, without a signal; output is discarded
- *   b              the client answers each of several open requests for input (port_program.c)
  *
  * Takes ownership of `launch_request`, from malloc. Errors in it are reported on the program's
  * stderr, with a shell's exit status. NULL: see RUN_NO_PLACE. */
