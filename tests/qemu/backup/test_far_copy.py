@@ -1,6 +1,7 @@
 """`backup --follow --to` and `restore --from`, against far ends that fail, hang and fill up."""
 
 import os
+import re
 import shutil
 import statistics
 import struct
@@ -140,6 +141,8 @@ class SftpEnd(FarCase):
             backlog = sorted(name for name in self.names_here() - set(files) if "." not in name)
             during = self.mark_second()
             self.main.execute("open('/root/text', 'a').write(' on')")
+            wait_for(self.service, lambda: self.get_text() == "hanging on",
+                     "the bridge will end after that second")
         self.assertCatchesUp("hanging on", files)
         wait_for(self.service, lambda: self.names_here() == self.names_there(),
                  "the backlog has followed", 120, pause_s=0.5)
@@ -227,9 +230,15 @@ class SlowLinkToS3(FarCase):
         wait_for(self.service, lambda: self.lag_s() < 6, "it is level", 300)
         print(f"level after {time.monotonic() - began:.1f} s")
         self.report("beside the backlog", 20)
-        self.link.rate, self.link.round_trip_s, self.link.loss = 1e9, 0, 0
+        promised_s = time.time() - self.lag_s()
         self.service.kill()
-        self.assertExit(self.fetch(), OK, "restored")  # most of the backlog is not there
+        self.link.rate, self.link.round_trip_s, self.link.loss = 1e9, 0, 0
+        result = self.fetch()  # most of the backlog is not there, and an upload may be overtaken
+        self.assertIn(result.returncode, (OK, DEGRADED), result.stderr)
+        restored = re.search("as it was on ([^,]+),", result.stderr)[1]
+        # It shows the whole second of the last poll's epoch.
+        self.assertGreaterEqual(time.mktime(time.strptime(restored, "%Y-%m-%d %H:%M:%S")) + 2,
+                                promised_s)
 
 
 @release
