@@ -19,6 +19,14 @@ from scenario import Scenario
 from test_lab import alive
 
 KERNEL = lab.UNBORN["EIDOLON_KERNEL"]
+FILL_HOT_PAGES = """
+import eidolon, mmap
+filled = b"".join(bytes([value]) * 4096 for value in range(256))
+pages = mmap.mmap(-1, len(filled), mmap.MAP_PRIVATE)
+for content in [bytes(len(filled))] * 8 + [filled]:
+    pages[:] = content
+    _ = eidolon.commit()
+"""
 
 
 class BesideQemu(Scenario):
@@ -81,6 +89,15 @@ class Restart(lab.TestCase):
         words = "last words of the previous boot: boot: the boot configuration"
         wait_until(lambda: log.exists() and words in log.read_text(), "the second boot")
         self.assertIsNone(node.poll())
+
+
+class DirtyBits(lab.TestCase):
+    def test_hot_pages_of_zeros_are_seen_to_change_to_any_other_byte(self):
+        cluster = self.cluster(1)
+        cluster.execute(FILL_HOT_PAGES)
+        cluster.kill(1)
+        cluster.start()
+        self.assertEqual(cluster.execute("print(pages[:] == filled)"), "True\n")
 
 
 class DiskInRam(lab.TestCase):
