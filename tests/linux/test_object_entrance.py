@@ -81,6 +81,8 @@ def random_line(choose):
     if choose.random() < 0.1:
         at = choose.randrange(1, len(line))
         line = line[:at] + choose.choice(("", "]", " ", "NaN", "\\u0024", "}{")) + line[at + 1:]
+    if choose.random() < 0.1:
+        line = line[:choose.choice((-1, None))] + choose.choice(" \t\r\f")
     return line.replace('"$date', '"\\u0024date') if choose.random() < 0.5 else line
 
 

@@ -105,9 +105,10 @@ static PyObject *frame_http(PyObject *connection, const char *text, size_t bytes
                   : NULL;
 }
 
+/* One whole line. Space around it is left for `rpc` to remove. */
 static PyObject *frame_line(const char *text, size_t bytes)
 {
-    if (text[0] != '{' || memchr(text, '\n', bytes) != text + bytes - 1)
+    if (text[0] != '{' || memchr(text, '\n', bytes) != text + bytes - 1 || text[bytes - 2] != '}')
         return NULL;
     return PyBytes_FromStringAndSize(text, (Py_ssize_t)bytes - 1);
 }
