@@ -9,6 +9,15 @@ from stand_in import Directory, File
 from test_page import PageTest, setUpModule, tearDownModule  # noqa: F401
 
 LONG = "A line of a long book.\n" * 435000  # 10 MB
+AFTER_TWO_FRAMES = """
+    return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"""
+SCROLL_IN_EACH_FRAME = """
+    const scroller = document.querySelector('.cm-scroller');
+    (function frame() {
+        scroller.scrollTop = scroller.scrollTop ? 0 : 2;
+        for (const end = performance.now() + 10; performance.now() < end;);
+        requestAnimationFrame(frame);
+    })();"""
 
 
 class EditorTest(PageTest):
@@ -67,6 +76,25 @@ class TextsTest(EditorTest):
         other.wait(LENGTH + " === arguments[0]", len(expected))
         self.assertLess(sum(sent), 10000)
         self.assertEqual(other.js("return " + TEXT + ".slice(-20)"), expected[-20:])
+
+    def test_each_jump_to_an_end_of_a_long_text_shows_that_end(self):
+        self.root.book = LONG
+        page, = self.open_text()
+        page.click(".cm-scroller")
+        for key in ("End", "Home") * 10:
+            page.type("Control+" + key)
+            page.js(AFTER_TWO_FRAMES)
+            self.assertTrue(page.js("return " + CURSOR_IS_SHOWN), key)
+            page.type("ab")
+
+    def test_keys_keep_their_order_while_a_busy_page_scrolls(self):
+        self.root.book = "line\n" * 200
+        page, = self.open_text()
+        put_cursor(page, 0)
+        page.js(SCROLL_IN_EACH_FRAME)
+        words = "abcdefghijklmnopqrstuvwxyz" * 6
+        page.type(words)
+        self.assertEqual(page.js(f"return {TEXT}.split('\\n')[0]"), words + "line")
 
     def test_program_is_indented_commented_and_run_by_keys(self):
         self.root["p.py"] = ""

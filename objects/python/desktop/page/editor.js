@@ -32,6 +32,13 @@ function extensions(isProgram) {
     cm.placeholder(isProgram ? 'print("hello")' : 'Text is saved as you type.')];
 }
 
+/* Scrolls at once to a cursor that has left those lines far behind. The editor would do it later, and
+ * in a very long text often return to them. */
+function jumpFrom({ from, to }, view) {
+  if (view.viewport.to < from || view.viewport.from > to)
+    view.scrollDOM.scrollTop = view.lineBlockAt(view.state.selection.main.head).top;
+}
+
 /* A window, and the editor of its SharedText. With unsaved text it outlives the window. */
 class EditorWindow {
   constructor(window, body) {
@@ -75,9 +82,14 @@ class EditorWindow {
       dispatchTransactions: (all, view) => {
         for (const one of all)
           if (one.docChanged && !one.annotation(Transaction.remote)) this.text.typed(one.changes);
+        const shown = view.viewport;
         view.update(all);
+        if (all.some((one) => one.scrollIntoView)) jumpFrom(shown, view);
       },
     });
+    // After any listener, the editor is told of a typed key. Otherwise a scroll event of the same
+    // frame can come first; the editor then takes the key, but leaves the cursor before it.
+    this.place.addEventListener('input', () => {});
     this.text = new SharedText(this.path, this);
     if (this.wanted) this.view.focus();
   }
