@@ -18,7 +18,7 @@ struct agent_monitor_keys {
 
 /* The public key of `backup --follow` on another machine. Part of a disk format. */
 struct agent_follow_key {
-    uint64_t has_key;
+    uint32_t has_key, reserved;
     uint8_t key[AGENT_KEY_BYTES];
 };
 
@@ -45,11 +45,14 @@ static inline bool agent_guest_may_ask(const char *line)
            strcmp(line, "agent roster propose") == 0;
 }
 
-/* Let `next` succeed `current`; either may be NULL. False: it was revoked, and nothing changes. */
-static inline bool agent_keys_succeed(struct agent_monitor_keys *keys, const uint8_t *current,
-                                      const uint8_t *next)
+/* Make `next` the follow key, or without `follow` the monitor's; NULL: none. Both share the list of
+ * revoked keys. False: it is in that list, and nothing changes. */
+static inline bool agent_key_replace(struct agent_monitor_keys *keys,
+                                     struct agent_follow_key *follow, const uint8_t *next)
 {
-    if (current != NULL && next != NULL && memcmp(current, next, AGENT_KEY_BYTES) == 0) {
+    uint32_t *has_key = follow != NULL ? &follow->has_key : &keys->has_key;
+    uint8_t *key = follow != NULL ? follow->key : keys->key;
+    if (*has_key && next != NULL && memcmp(key, next, AGENT_KEY_BYTES) == 0) {
         return true;
     }
     for (uint32_t at = 0; next != NULL && at < keys->revoked_count; at++) {
@@ -57,23 +60,14 @@ static inline bool agent_keys_succeed(struct agent_monitor_keys *keys, const uin
             return false;
         }
     }
-    if (current != NULL) {
+    if (*has_key) {
         memmove(keys->revoked + 1, keys->revoked, sizeof keys->revoked - AGENT_KEY_BYTES);
-        memcpy(keys->revoked[0], current, AGENT_KEY_BYTES);
+        memcpy(keys->revoked[0], key, AGENT_KEY_BYTES);
         keys->revoked_count += keys->revoked_count < AGENT_REVOKED_KEYS_MAX;
     }
-    return true;
-}
-
-/* Make `next` the monitor's key; NULL: none. False: as above. */
-static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const uint8_t *next)
-{
-    if (!agent_keys_succeed(keys, keys->has_key ? keys->key : NULL, next)) {
-        return false;
-    }
-    keys->has_key = next != NULL;
+    *has_key = next != NULL;
     if (next != NULL) {
-        memcpy(keys->key, next, AGENT_KEY_BYTES);
+        memcpy(key, next, AGENT_KEY_BYTES);
     }
     return true;
 }
@@ -82,20 +76,6 @@ static inline bool agent_monitor_replace(struct agent_monitor_keys *keys, const 
 static inline const uint8_t *agent_follow_key_of(const struct agent_follow_key *follow)
 {
     return follow->has_key ? follow->key : NULL;
-}
-
-/* The same for the follow key, which shares the list of revoked ones. */
-static inline bool agent_follow_key_replace(struct agent_monitor_keys *keys,
-                                            struct agent_follow_key *follow, const uint8_t *next)
-{
-    if (!agent_keys_succeed(keys, agent_follow_key_of(follow), next)) {
-        return false;
-    }
-    follow->has_key = next != NULL;
-    if (next != NULL) {
-        memcpy(follow->key, next, AGENT_KEY_BYTES);
-    }
-    return true;
 }
 
 #endif

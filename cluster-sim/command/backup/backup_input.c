@@ -159,7 +159,8 @@ static enum outcome open_repository(struct backup_input *input)
         return OUTCOME_OK;
     }
     TRY(segments_survey(repository));
-    return replay_open(&input->replay, repository, input->entry, until_s, &input->content);
+    return replay_open(&input->replay, repository, input->entry, until_s, input->await_file,
+                       &input->content);
 }
 
 /* The pages of the backup and of its segments, in one order. */

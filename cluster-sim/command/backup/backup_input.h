@@ -9,13 +9,14 @@
 #include "cluster-sim/command/disks/encrypted_file.h"
 
 struct backup_input {
-    /* The caller sets these six, and zeros the rest. */
+    /* The caller sets these seven, and zeros the rest. */
     const char *file;            /* `-`: standard input */
     const char *passphrase_file; /* NULL: ask */
     const char *id;              /* in a repository; NULL: its newest backup */
     const char *at;              /* a time there; NULL: the newest state, or that of `id` */
     const char *consequence;     /* appended to messages about damage */
     bool is_newest;              /* `id` only names the cluster whose newest state is wanted */
+    replay_await *await_file;    /* NULL: no file of the repository is on its way */
 
     struct backup_content content;
     int descriptor;

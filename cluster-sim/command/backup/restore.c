@@ -205,6 +205,7 @@ enum outcome restore_cluster(const struct restore_options *options)
                                    .passphrase_file = options->passphrase_file,
                                    .id = options->id,
                                    .at = options->at,
+                                   .await_file = options->await_file,
                                    .is_newest = options->inspect != NULL,
                                    .consequence = "; nothing was restored"}};
     enum outcome outcome = backup_input_open(&heir.input);

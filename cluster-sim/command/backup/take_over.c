@@ -187,8 +187,9 @@ enum outcome take_over_restore(const struct restore_options *restore,
                                const struct take_over_options *options)
 {
     char passphrase_file[PATH_MAX];
-    struct restore_options with_passphrase = *restore;
-    with_passphrase.passphrase_file = passphrase_file;
+    struct restore_options of_copy = *restore;
+    of_copy.passphrase_file = passphrase_file;
+    of_copy.await_file = far_fetch_again;
     new_site.options = options;
     TRY(rclone_check_remote(options->remote));
     TRY(create_check_place(restore->directory));
@@ -197,5 +198,5 @@ enum outcome take_over_restore(const struct restore_options *restore,
     (void)umask(077); /* for rclone's files */
     TRY(rclone_open(options->remote, new_site.place.path));
     TRY(far_fetch(options->remote, new_site.place.path));
-    return options->takes_over ? take_over(with_passphrase) : restore_cluster(&with_passphrase);
+    return options->takes_over ? take_over(of_copy) : restore_cluster(&of_copy);
 }

@@ -25,6 +25,7 @@ struct restore_options {
      * newest backup is taken. A trial does all the work, and leaves no directory. */
     enum outcome (*inspect)(const struct backup_input *input);
     bool is_trial;
+    bool (*await_file)(const char *name); /* for a copy of a far end: far_fetch_again */
 };
 
 #endif

@@ -31,12 +31,11 @@
 struct request {
     char *launch_request; /* until it is whole */
     size_t request_bytes, taken;
-    struct run *run; /* NULL: over, or it has not begun */
-    bool asked;
-    uint8_t asked_ahead; /* open requests besides that one */
-    bool is_bulk;        /* a frame of PORT_BULK_BYTES has come */
-    bool lingers;        /* over, but requested input is on its way */
-    size_t input_bytes;  /* that come next */
+    struct run *run;    /* NULL: over, or it has not begun */
+    uint8_t asked;      /* open requests for input */
+    bool is_bulk;       /* a frame of PORT_BULK_BYTES has come */
+    bool lingers;       /* over, but requested input is on its way */
+    size_t input_bytes; /* that come next */
 };
 
 /* --- Frames to the client --------------------------------------------------------------------- */
@@ -69,7 +68,7 @@ static size_t output(void *connection, bool errors, const char *text, size_t byt
 
 static unsigned frames_due(const struct request *request)
 {
-    return (unsigned)request->asked + request->asked_ahead + (request->input_bytes > 0);
+    return (unsigned)request->asked + (request->input_bytes > 0);
 }
 
 static void take_frames(struct connection *connection, struct request *request);
@@ -81,10 +80,8 @@ static void ask(void *connection, size_t room)
     const size_t ahead = room < PORT_INPUT_PIPE_BYTES_MAX ? room : PORT_INPUT_PIPE_BYTES_MAX;
     const size_t frames = request->is_bulk ? ahead / bytes : 1;
     const bool is_due = frames_due(request) <= frames / 2; /* together, as output ends an epoch */
-    while (is_due && frames_due(request) < frames && say_number(connection, 'i', (unsigned)bytes)) {
-        request->asked_ahead += request->asked;
-        request->asked = true;
-    }
+    while (is_due && frames_due(request) < frames && say_number(connection, 'i', (unsigned)bytes))
+        request->asked++;
     if (request->input_bytes > 0) /* it waits if the program has shrunk its pipe */
         take_frames(connection, request);
 }
@@ -171,10 +168,9 @@ static bool take_line(struct request *request, struct words words)
             run_signal(request->run, (int)number);
         return true;
     }
-    if (!word_is(kind, "i") || !request->asked || number > PORT_INPUT_BYTES)
+    if (!word_is(kind, "i") || request->asked == 0 || number > PORT_INPUT_BYTES)
         return false;
-    request->asked = request->asked_ahead > 0;
-    request->asked_ahead -= request->asked;
+    request->asked--;
     request->input_bytes = number;
     request->is_bulk |= number >= PORT_BULK_BYTES;
     if (number == 0 && !request->lingers)

@@ -7,7 +7,6 @@ lag had promised, and the cluster must become `ok` by itself. EIDOLON_FAULTS is 
 import bisect
 import collections
 import contextlib
-import http.client
 import os
 import pathlib
 import random
@@ -129,10 +128,7 @@ class OverlappingFaults(unittest.TestCase):
 
     def orders(self, cluster):
         headers = {"Authorization": f"Bearer {cluster.execute(ORDERS).strip()}"}
-        connection = http.client.HTTPConnection(*cluster.address(HTTP_PORT))
-        connection.connect()
-        connection.auto_open = False
-        self.addCleanup(connection.close)
+        connection = conversations.one_http_connection(self, cluster.address(HTTP_PORT))
 
         def ask(number):
             connection.request("POST", "/orders/add", headers=headers)

@@ -155,12 +155,18 @@ def sftp(test, cluster):
     return ask
 
 
-def web(test, cluster):
-    """HTTP through a port forward."""
-    connection = http.client.HTTPConnection(*cluster.address(HTTP_PORT))
+def one_http_connection(test, address):
+    """It does not connect again."""
+    connection = http.client.HTTPConnection(*address)
     connection.connect()
     connection.auto_open = False
     test.addCleanup(connection.close)
+    return connection
+
+
+def web(test, cluster):
+    """HTTP through a port forward."""
+    connection = one_http_connection(test, cluster.address(HTTP_PORT))
 
     def ask(number):
         connection.request("GET", f"/{number}")

@@ -7,8 +7,6 @@
 
 enum { BATCH_FILES = 256, LATE_MS = 10000, LATE_PAUSE_MS = 500 };
 
-static bool has_fetched;
-
 static bool fetch_kind(struct rclone_job *job, GHashTable *there, const GPtrArray *names)
 {
     for (unsigned first = 0; first < names->len; first += BATCH_FILES) {
@@ -48,7 +46,6 @@ enum outcome far_fetch(const char *remote, const char *repository)
         g_autoptr(GPtrArray) names = far_files_missing(there, here, kind);
         is_ok = fetch_kind(&job, there, names);
     }
-    has_fetched = is_ok;
     return is_ok ? OUTCOME_OK
                  : outcome_fail(OUTCOME_FAILED,
                                 "cannot copy from %s: %s; fix that, then run it again", remote,
@@ -60,7 +57,7 @@ bool far_fetch_again(const char *name)
     static uint64_t waited_ms;
     struct rclone_job job = {.child = 0};
     const uint64_t began_ms = clock_ms();
-    if (!has_fetched || waited_ms >= LATE_MS) {
+    if (waited_ms >= LATE_MS) {
         return false;
     }
     if (waited_ms == 0) {

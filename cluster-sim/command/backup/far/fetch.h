@@ -10,8 +10,8 @@
  * the same two. If it is interrupted, the next call continues. */
 MUST_CHECK enum outcome far_fetch(const char *remote, const char *repository);
 
-/* Wait briefly for a file whose upload may be under way, and copy it again. False: that is futile,
- * as nothing was fetched, or these calls have had their ten seconds. */
+/* Wait briefly for a file whose upload may be under way, and copy it again. False: these calls
+ * have had their ten seconds. */
 bool far_fetch_again(const char *name);
 
 #endif

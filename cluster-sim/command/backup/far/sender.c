@@ -272,12 +272,17 @@ static void send_segments(void)
     }
 }
 
+static void forget_confirmed(void)
+{
+    far.base.backup = far.usable.backup = far.examined.backup = far.confirmed.backup = 0;
+}
+
 /* Whoever empties a far end may still be at it, and delete what is sent again. So for a while
  * only listings confirm a point. */
 static void begin_doubt(void)
 {
     far.doubt_ms = UINT64_MAX;
-    far.base.backup = far.usable.backup = far.examined.backup = far.confirmed.backup = 0;
+    forget_confirmed();
     skip_to_newest_backup();
     count_arrivals();
     skip_backlog();
@@ -354,10 +359,7 @@ static void take_listing(void)
     if (note_listed(&far.bulk)) {
         progress("warning: %s has lost files in %s; sending them again", far.remote,
                  far_directories[far.listed]);
-        far.base.backup = far.usable.backup = far.confirmed.backup = 0;
-        if (far.doubt_ms != 0 || far.listed == FAR_SEGMENTS) {
-            begin_doubt();
-        }
+        (far.doubt_ms != 0 || far.listed == FAR_SEGMENTS ? begin_doubt : forget_confirmed)();
     } else if (far.doubt_ms != 0 && far.listed == FAR_SEGMENTS) {
         lessen_doubt();
     }
@@ -454,7 +456,7 @@ static void start_over(void)
     rclone_cancel(&far.bulk.job);
     g_hash_table_remove_all(far.there);
     far_files_add(far.there, far.watch.files);
-    far.listed = FAR_TOP;
+    far.listed = FAR_BACKUPS;
     far.knows_segments = false;
     begin_doubt();
 }

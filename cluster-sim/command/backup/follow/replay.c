@@ -1,6 +1,5 @@
 #include "cluster-sim/command/backup/follow/replay.h"
 
-#include "cluster-sim/command/backup/far/fetch.h"
 #include "cluster-sim/command/backup/far/files.h"
 #include "cluster-sim/command/backup/repository/segments.h"
 #include "cluster-sim/command/base/timestamp.h"
@@ -21,13 +20,14 @@ static enum outcome refuse(const struct replay *replay, const struct catalog_ent
 
 /* A far end that is in use has gaps and partial files among its last segments. */
 static bool read_or_await(const struct replay *replay, const struct catalog_entry *entry,
-                          uint32_t number, struct segment *segment)
+                          replay_await *await, uint32_t number, struct segment *segment)
 {
     char name[REPOSITORY_NAME_BYTES];
-    const bool may_be_late = number == replay->end && number < entry->segment_end &&
+    const bool may_be_late = await != NULL && number == replay->end &&
+                             number < entry->segment_end &&
                              entry->segment_end - number <= FAR_SEGMENTS_IN_FLIGHT;
     while (!segments_read(replay->repository, replay->stream, number, segment)) {
-        if (!may_be_late || !far_fetch_again(segments_name(replay->stream, number, name))) {
+        if (!may_be_late || !await(segments_name(replay->stream, number, name))) {
             return false;
         }
     }
@@ -36,7 +36,7 @@ static bool read_or_await(const struct replay *replay, const struct catalog_entr
 
 /* Items hold new bytes, so a segment applies to any state from the epochs that it spans. */
 enum outcome replay_open(struct replay *replay, struct repository *repository,
-                         const struct catalog_entry *entry, uint64_t until_s,
+                         const struct catalog_entry *entry, uint64_t until_s, replay_await *await,
                          struct backup_content *content)
 {
     const uint32_t first = entry->root.first_segment, owned_end = first + entry->segment_count;
@@ -48,7 +48,7 @@ enum outcome replay_open(struct replay *replay, struct repository *repository,
          number == replay->end ||
          (number < entry->segment_end && number - replay->end <= BRIDGE_SEGMENTS_MAX);
          number++) {
-        if (!read_or_await(replay, entry, number, &segment)) {
+        if (!read_or_await(replay, entry, await, number, &segment)) {
             missing++;
             continue;
         }

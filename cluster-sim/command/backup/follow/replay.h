@@ -17,11 +17,15 @@ struct replay {
     bool is_cut; /* the next one is missing or damaged */
 };
 
+/* Waits for a file of the repository that is missing or partial. False: that is futile. */
+typedef bool replay_await(const char *name);
+
 /* Choose the segments of `entry` up to the second `until_s`, and give `content` their last state.
- * UINT64_MAX: as far as they can be read. FAILED, reported: that second may need a missing one. */
+ * UINT64_MAX: as far as they can be read. `await` may be NULL. FAILED, reported: that second may
+ * need a missing one. */
 MUST_CHECK enum outcome replay_open(struct replay *replay, struct repository *repository,
                                     const struct catalog_entry *entry, uint64_t until_s,
-                                    struct backup_content *content);
+                                    replay_await *await, struct backup_content *content);
 /* When the state has been used. DEGRADED, reported: it is cut. */
 MUST_CHECK enum outcome replay_conclude(const struct replay *replay);
 
