@@ -436,11 +436,20 @@ static int64_t fill_limits(struct text *text, const struct inode *inode)
 
 /* --- The same for each, or nearly so ---------------------------------------------------------- */
 
+/* If the thread that has created it is gone, the first of the others stands in. */
+static int thread_of_child(const struct process *parent, const struct process *child)
+{
+    const struct task *creator = task_of(child->parent_task);
+    const bool is_gone = child->parent_task != 0 && (creator == NULL || creator->process != parent);
+    return is_gone && parent->first != NULL ? parent->first->id : child->parent_task;
+}
+
 static int64_t fill_children(struct text *text, const struct inode *inode)
 {
-    for (const struct process *process = processes_next(NULL); process != NULL;
+    const struct process *parent = process_of(inode->owner);
+    for (const struct process *process = processes_next(NULL); parent != NULL && process != NULL;
          process = processes_next(process)) {
-        if (process->parent == inode->owner && process->parent_task == inode->item)
+        if (process->parent == parent->id && thread_of_child(parent, process) == inode->item)
             text_add(text, "%d ", proc_pid(inode, process->id));
     }
     return 0;

@@ -1,7 +1,6 @@
 #include "objects/programs/systemctl/family.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,48 +8,59 @@
 #include "objects/programs/systemctl/limits.h"
 #include "objects/world/services/places.h"
 
-static struct {
-    pid_t id, parent;
-} all[FAMILY_MAX];
+static struct walk {
+    pid_t seen[FAMILY_MAX], members[FAMILY_MAX];
+    size_t seen_count, count;
+} walk;
 
 /* Any process can take a supervisor's name. */
-static bool is_supervisor(const char *directory, const char *facts)
+static bool is_supervisor(pid_t process, const char *facts)
 {
     if (strstr(facts, " (" SERVICES_SUPERVISOR ") ") == NULL)
         return false;
-    const char *status = text_of_file(text_of("%s/status", directory));
+    const char *status = text_of_file(text_of("/proc/%d/status", process));
     return status == NULL || strstr(status, "\nUid:\t0\t") != NULL;
 }
 
-static size_t read_all(void)
+static void visit(pid_t process)
 {
-    size_t count = 0, mark = pool_mark();
-    struct list paths = list_of_paths("/proc/[0-9]*");
-    for (size_t i = 0; i < paths.count && count < FAMILY_MAX; i++) {
-        const char *text = text_of_file(text_of("%s/stat", paths.items[i]));
-        const char *end = text == NULL ? NULL : strrchr(text, ')');
-        char state;
-        if (end != NULL && sscanf(end, ") %c %d", &state, &all[count].parent) == 2 &&
-            state != 'Z' && !is_supervisor(paths.items[i], text))
-            all[count++].id = (pid_t)strtol(text, NULL, 10);
+    for (size_t at = 0; at < walk.seen_count; at++) {
+        if (walk.seen[at] == process)
+            return;
     }
-    pool_back_to(mark);
-    return count;
+    if (walk.seen_count == FAMILY_MAX)
+        return;
+    walk.seen[walk.seen_count++] = process;
+    const char *facts = text_of_file(text_of("/proc/%d/stat", process));
+    const char *end = facts == NULL ? NULL : strrchr(facts, ')');
+    if (end != NULL && !text_begins(end, ") Z") && !is_supervisor(process, facts))
+        walk.members[walk.count++] = process;
 }
 
+/* True: one of them was not seen before. */
+static bool visit_children(pid_t parent)
+{
+    const size_t mark = pool_mark(), before = walk.seen_count;
+    const struct list paths = list_of_paths(text_of("/proc/%d/task/*/children", parent));
+    for (size_t i = 0; i < paths.count; i++) {
+        char *rest = text_of_file(paths.items[i]);
+        for (pid_t child; rest != NULL && (child = (pid_t)strtol(rest, &rest, 10)) > 0;)
+            visit(child);
+    }
+    pool_back_to(mark);
+    return walk.seen_count > before;
+}
+
+/* A member that ends meanwhile leaves its children to the supervisor, which is thus read last. */
 const pid_t *family_of(pid_t supervisor, size_t *count)
 {
-    static pid_t found[FAMILY_MAX + 1];
-    size_t known = read_all(), filled = 1;
-    found[0] = supervisor;
-    for (size_t at = 0; at < filled; at++) {
-        for (size_t i = 0; i < known && filled <= FAMILY_MAX; i++) {
-            if (all[i].parent == found[at])
-                found[filled++] = all[i].id;
-        }
+    walk.seen_count = walk.count = 0;
+    for (size_t at = 0; visit_children(supervisor);) {
+        while (at < walk.count)
+            (void)visit_children(walk.members[at++]);
     }
-    *count = filled - 1;
-    return found + 1;
+    *count = walk.count;
+    return walk.members;
 }
 
 bool family_has(pid_t supervisor, pid_t process)

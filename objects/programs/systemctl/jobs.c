@@ -193,16 +193,20 @@ int job_start(const char *name)
 
 /* --- Stopping ----------------------------------------------------------------------------------- */
 
-/* The supervised services whose setting `key` lists `name`. */
-static struct list that_name(const char *name, const char *key)
+/* The supervised services that list `name` in one of the settings `keys`, which end with NULL. */
+static struct list that_name(const char *name, const char *const *keys)
 {
     struct list names = record_names(), found = {0};
     for (size_t i = 0; i < names.count; i++) {
         if (record_read(names.items[i]).supervisor == 0)
             continue;
         struct unit unit = unit_read(names.items[i]);
-        struct list named = resolved(unit_words(&unit, key));
-        if (list_has(&named, name))
+        bool is_named = false;
+        for (const char *const *key = keys; *key != NULL && !is_named; key++) {
+            struct list named = resolved(unit_words(&unit, *key));
+            is_named = list_has(&named, name);
+        }
+        if (is_named)
             list_add(&found, names.items[i]);
     }
     return found;
@@ -211,15 +215,13 @@ static struct list that_name(const char *name, const char *key)
 /* Recursion ends as each is added to `stopped` once. */
 static void stop_with_parts(const char *name, struct list *stopped)
 {
-    static const char *const keys[] = {"PartOf", "Requires", "BindsTo"};
+    static const char *const keys[] = {"PartOf", "Requires", "BindsTo", NULL};
     if (list_has(stopped, name))
         return;
     list_add(stopped, name);
-    for (size_t key = 0; key < sizeof keys / sizeof *keys; key++) {
-        struct list parts = that_name(name, keys[key]);
-        for (size_t i = 0; i < parts.count; i++)
-            stop_with_parts(parts.items[i], stopped);
-    }
+    const struct list parts = that_name(name, keys);
+    for (size_t i = 0; i < parts.count; i++)
+        stop_with_parts(parts.items[i], stopped);
     keeper_end(name);
     record_set_target(name, false);
 }
@@ -297,7 +299,7 @@ int job_reload(const char *name)
     if (unit.load != UNIT_LOADED)
         return refuse(&unit);
     int result = reload_service(&unit);
-    struct list parts = that_name(unit.name, "ReloadPropagatedFrom");
+    struct list parts = that_name(unit.name, (const char *[]){"ReloadPropagatedFrom", NULL});
     for (size_t i = 0; i < parts.count && result == 0; i++) {
         struct unit part = unit_read(parts.items[i]);
         result = reload_service(&part);

@@ -4,7 +4,7 @@
 
 #define UNIT_NAME_BYTES_MAX 200 /* must fit a file name, with a suffix */
 #define JOB_UNITS_MAX 512       /* started at once */
-#define FAMILY_MAX 4096         /* processes scanned; a world has no more */
+#define FAMILY_MAX 4096         /* processes of a service; a world has no more */
 
 /* A file's length is bounded in text_form.h. */
 #define UNIT_SETTINGS_MAX 16384u /* of a unit with its drop-ins: each look-up reads them all */
