@@ -110,6 +110,7 @@ class ThingsTest(PageTest):
         page.find(".thing", bad)
         page.double_click(".thing", bad)
         page.find(".window .title", bad)
+        page.wait(TEXT + " === 'x'")  # an empty editor has an image of its own
         self.assertEqual(page.js("return [document.title, document.images.length]"), ["Eidolon", 0])
 
     def test_place_of_an_icon_and_windows_survive_a_reload(self):
