@@ -70,7 +70,7 @@ static void print_slow_disks(const struct cluster *cluster, const struct cluster
 /* Of the node that has run longest: the others' averages have more of their start. */
 static void print_writes(const struct cluster *cluster, const struct cluster_status *status)
 {
-    char bytes[AMOUNT_BYTES], time[AMOUNT_BYTES];
+    char written[AMOUNT_BYTES], bytes[AMOUNT_BYTES], time[AMOUNT_BYTES];
     unsigned oldest = 0;
     FOR_EACH_NODE (node, cluster->members) {
         const struct node_status *about = &status->nodes[node];
@@ -81,10 +81,11 @@ static void print_writes(const struct cluster *cluster, const struct cluster_sta
     const struct node_store *store = &status->nodes[oldest].store;
     const uint64_t uptime_ms = status->nodes[oldest].uptime_ms;
     if (oldest != 0) {
-        printf("disk writes: %s and %llu flushes a day, by the last %s of node %u\n",
+        printf("disk writes: %s by node %u in %s; at that rate, %s and %llu flushes a day\n",
+               amount_of_bytes(store->written_bytes, written), oldest,
+               amount_of_time(uptime_ms, time),
                amount_of_bytes(status_store_per_day(store->written_bytes, uptime_ms), bytes),
-               (unsigned long long)status_store_per_day(store->flushes, uptime_ms),
-               amount_of_time(uptime_ms, time), oldest);
+               (unsigned long long)status_store_per_day(store->flushes, uptime_ms));
     }
 }
 
