@@ -45,13 +45,14 @@ static inline bool agent_guest_may_ask(const char *line)
            strcmp(line, "agent roster propose") == 0;
 }
 
-/* Make `next` the follow key, or without `follow` the monitor's; NULL: none. Both share the list of
- * revoked keys. False: it is in that list, and nothing changes. */
+/* Make `next` the follow key or the monitor's; NULL: none. Both share the list of revoked keys.
+ * False: it is in that list, and nothing changes. */
 static inline bool agent_key_replace(struct agent_monitor_keys *keys,
-                                     struct agent_follow_key *follow, const uint8_t *next)
+                                     struct agent_follow_key *follow, bool is_follow_key,
+                                     const uint8_t *next)
 {
-    uint32_t *has_key = follow != NULL ? &follow->has_key : &keys->has_key;
-    uint8_t *key = follow != NULL ? follow->key : keys->key;
+    uint32_t *has_key = is_follow_key ? &follow->has_key : &keys->has_key;
+    uint8_t *key = is_follow_key ? follow->key : keys->key;
     if (*has_key && next != NULL && memcmp(key, next, AGENT_KEY_BYTES) == 0) {
         return true;
     }

@@ -124,7 +124,7 @@ static void replace_key(struct builtin_agent *agent, struct builtin_request *req
     const uint8_t *next = strcmp(request->arguments, "none") == 0 ? NULL : key;
     if (next != NULL && !builtin_parse_hex(request->arguments, key, sizeof key)) {
         builtin_reply_error(agent, request, STATUS_INVALID, "a key has 64 hexadecimal digits");
-    } else if (agent_key_replace(&draft->monitor, follows ? &draft->follow_key : NULL, next)) {
+    } else if (agent_key_replace(&draft->monitor, &draft->follow_key, follows, next)) {
         builtin_settings_save(agent, request, follows ? apply_follow_key : apply_monitor);
     } else {
         builtin_reply_error(agent, request, STATUS_STALE, "that key was revoked");

@@ -113,13 +113,13 @@ class Proc(unittest.TestCase):
     def test_a_child_stays_listed_when_the_thread_that_started_it_is_gone(self):
         self.do("import _thread\n"
                 "never, _ = os.pipe()\n"
-                "born = []\n"
-                "bear = lambda: born.append(child(lambda: os.read(never, 1)))\n"
-                "_thread.start_new_thread(bear, ())")
-        self.world.pass_time(lambda: self.do("born and len(os.listdir('/proc/self/task'))") == 1,
+                "pids = []\n"
+                "fork = lambda: pids.append(child(lambda: os.read(never, 1)))\n"
+                "_thread.start_new_thread(fork, ())")
+        self.world.pass_time(lambda: self.do("pids and len(os.listdir('/proc/self/task'))") == 1,
                              "the thread is gone")
         self.assertEqual(self.do("text(f'/proc/self/task/{os.getpid()}/children')"),
-                         f"{self.do('born[0]')} ")
+                         f"{self.do('pids[0]')} ")
 
     def test_a_fixed_setting_accepts_only_its_value(self):
         self.do("setting = os.open('/proc/sys/net/ipv4/ip_forward', os.O_WRONLY | os.O_TRUNC)")

@@ -246,7 +246,7 @@ static const char *take_key(struct agent *agent, const char *text, bool follows)
     struct agent_follow_key follow;
     const uint8_t *next = none ? NULL : key;
     load_keys(&keys, &follow);
-    if (!agent_key_replace(&keys, follows ? &follow : NULL, next)) {
+    if (!agent_key_replace(&keys, &follow, follows, next)) {
         return "error STALE that key was revoked\n";
     }
     const char *file = follows ? NODE_DIRECTORY_FOLLOW : NODE_DIRECTORY_MONITOR;
