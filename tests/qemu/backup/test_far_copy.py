@@ -88,13 +88,13 @@ class SftpEnd(FarCase):
         self.follow()
         self.write("first")
         files = self.far.files(REMOTE)
+        with self.far.stopped():  # first: once it was full, SeaweedFS can lose files in a restart
+            self.write_in_vain("stopped")
+        await_level(self.service, self.main.status)
         with self.far.full():
             self.write_in_vain("full")
             self.assertLessEqual(files.items(), self.far.files(REMOTE).items())
-        await_level(self.service, self.main.status)
-        with self.far.stopped():
-            self.write_in_vain("stopped")
-        self.assertCatchesUp("stopped", files)
+        self.assertCatchesUp("full", files)
 
         self.assertExit(self.far.rclone("delete", REMOTE), OK)
         self.await_output("sending everything again")
@@ -111,6 +111,21 @@ class SftpEnd(FarCase):
             self.assertExit(self.far.rclone("delete", f"{REMOTE}/{directory}"), OK)
             self.write(directory)
             self.assertEqual(self.far_text(), directory)
+
+    def test_a_file_that_cannot_be_copied_is_named(self):
+        self.follow()
+        for text in "first", "second":
+            self.write(text)
+        self.end()
+        self.assertEqual(self.far_text(), "second")
+        shutil.rmtree(self.place / "new")
+        *_, before, last = sorted((self.place / "copy").glob("segments/*/*"))
+        before.unlink()
+        last.unlink()
+        last.symlink_to("nowhere/file")
+        result = self.near.run(EIDOLON, *RESTORE, *self.secret, cwd=self.place,
+                               env=self.environment)
+        self.assertExit(result, FAILED, f"{last.name} from {REMOTE}")
 
     def test_a_restore_waits_for_a_segment_that_a_later_one_has_overtaken(self):
         self.follow()

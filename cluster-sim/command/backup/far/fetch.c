@@ -4,11 +4,28 @@
 #include "cluster-sim/command/backup/far/rclone.h"
 #include "cluster-sim/command/base/file.h"
 #include "cluster-sim/command/base/progress.h"
+#include "cluster-sim/command/base/try.h"
 
 enum { BATCH_FILES = 256, LATE_MS = 10000, LATE_PAUSE_MS = 500 };
 
-static bool fetch_kind(struct rclone_job *job, GHashTable *there, const GPtrArray *names)
+/* rclone does not say which file of the batch has failed. */
+static enum outcome refuse_batch(const char *remote, const char *repository, GHashTable *there,
+                                 const GPtrArray *batch, const char *error)
 {
+    char **name = (char **)batch->pdata, **last = name + batch->len - 1;
+    while (name < last && far_files_local_size(repository, *name) >= far_files_size(there, *name)) {
+        name++;
+    }
+    return outcome_fail(OUTCOME_FAILED,
+                        "cannot copy %s from %s: %s; fix that, or delete the file there if its "
+                        "content is lost, then run it again",
+                        *name, remote, error);
+}
+
+static enum outcome fetch_kind(const char *remote, const char *repository, GHashTable *there,
+                               const GPtrArray *names)
+{
+    struct rclone_job job = {.child = 0};
     for (unsigned first = 0; first < names->len; first += BATCH_FILES) {
         const GPtrArray batch = {names->pdata + first, MIN(names->len - first, BATCH_FILES)};
         uint64_t bytes = 0;
@@ -18,12 +35,12 @@ static bool fetch_kind(struct rclone_job *job, GHashTable *there, const GPtrArra
         if (progress_is_due()) {
             progress("fetching %s: file %u of %u", (char *)batch.pdata[0], first + 1, names->len);
         }
-        rclone_move(job, RCLONE_FETCH, &batch, bytes);
-        if (!rclone_wait(job, NULL)) {
-            return false;
+        rclone_move(&job, RCLONE_FETCH, &batch, bytes);
+        if (!rclone_wait(&job, NULL)) {
+            return refuse_batch(remote, repository, there, &batch, job.error);
         }
     }
-    return true;
+    return OUTCOME_OK;
 }
 
 enum outcome far_fetch(const char *remote, const char *repository)
@@ -32,24 +49,24 @@ enum outcome far_fetch(const char *remote, const char *repository)
     g_autoptr(GHashTable) there = far_files_new();
     g_autoptr(GHashTable) none = far_files_new();
     g_autoptr(GHashTable) here = far_files_scan(repository);
-    bool is_ok = true;
-    for (unsigned at = 0; is_ok && at < FAR_DIRECTORIES; at++) {
+    for (unsigned at = 0; at < FAR_DIRECTORIES; at++) {
         rclone_list(&job, far_directories[at]);
-        is_ok = rclone_wait(&job, there);
+        if (!rclone_wait(&job, there)) {
+            return outcome_fail(OUTCOME_FAILED,
+                                "cannot copy from %s: %s; fix that, then run it again", remote,
+                                job.error);
+        }
     }
     g_autoptr(GPtrArray) roots = far_files_missing(there, none, FAR_ROOT);
-    if (is_ok && roots->len == 0) {
+    if (roots->len == 0) {
         return outcome_fail(OUTCOME_NOT_FOUND, "%s has no backup; check it with: rclone lsf %s",
                             remote, remote);
     }
-    for (enum far_kind kind = FAR_KEY; is_ok && kind <= FAR_SEGMENT; kind++) {
+    for (enum far_kind kind = FAR_KEY; kind <= FAR_SEGMENT; kind++) {
         g_autoptr(GPtrArray) names = far_files_missing(there, here, kind);
-        is_ok = fetch_kind(&job, there, names);
+        TRY(fetch_kind(remote, repository, there, names));
     }
-    return is_ok ? OUTCOME_OK
-                 : outcome_fail(OUTCOME_FAILED,
-                                "cannot copy from %s: %s; fix that, then run it again", remote,
-                                job.error);
+    return OUTCOME_OK;
 }
 
 bool far_fetch_again(const char *name)
