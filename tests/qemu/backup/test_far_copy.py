@@ -63,15 +63,19 @@ class FarCase(FollowCase):
         self.assertExit(self.fetch(), OK, "restored")
         return self.eidolon("get", "copy", "/root/text", "-").stdout
 
-    def await_output(self, text, count=1):
-        wait_for(self.service, lambda: self.service.output().count(text) >= count, text, 120)
+    def await_output(self, text):
+        wait_for(self.service, lambda: text in self.service.output(), text, 120)
+
+    def is_failing(self):
+        """It reports only the first failure in a row."""
+        output = self.service.output()
+        return output.rfind("cannot use") > output.rfind("works again")
 
     def write_in_vain(self, text):
         """The world goes on, and `status` admits what the far end lacks."""
-        before = self.service.output().count("cannot use")
         self.main.execute(f"import os; root.noise = os.urandom(200000); "
                           f"open('/root/text', 'w').write({text!r})")
-        self.await_output("cannot use", before + 1)
+        wait_for(self.service, self.is_failing, "it reports a failure", 120)
         self.assertGreater(self.main.status()["far_copy_behind_ms"], 0)
 
     def assertCatchesUp(self, text, files):
@@ -90,6 +94,7 @@ class SftpEnd(FarCase):
         files = self.far.files(REMOTE)
         with self.far.stopped():  # first: once it was full, SeaweedFS can lose files in a restart
             self.write_in_vain("stopped")
+        self.await_output("works again")
         await_level(self.service, self.main.status)
         with self.far.full():
             self.write_in_vain("full")
