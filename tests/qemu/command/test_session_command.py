@@ -61,7 +61,7 @@ class Failover(Helpers):
         self.assertIn("\n  printed later\n", shown)
         told = r"exception of thread \d+, 20\d\d-.*\n(  .*\n)+  ValueError: told by"
         self.assertRegex(shown, told)
-        self.assertRegex(shown, r'server.py", line \d+, in <module>\n.*recv\(1\)\n  OSError')
+        self.assertRegex(shown, r'server.py", line \d+, in <module>\n.*recv\(1\)\n[ ~^\n]+OSError')
         self.assertTrue(all(character.isprintable() for character in shown.replace("\n", "")))
         self.cluster.command("session", "end", "server")
         self.assertEqual(list(self.sessions()), ["main"])
