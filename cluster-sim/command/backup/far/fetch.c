@@ -17,8 +17,8 @@ static enum outcome refuse_batch(const char *remote, const char *repository, GHa
         name++;
     }
     return outcome_fail(OUTCOME_FAILED,
-                        "cannot copy %s from %s: %s; fix that, or delete the file there if its "
-                        "content is lost, then run it again",
+                        "cannot copy %s from %s: %s; fix that, then run it again. If only this "
+                        "file keeps failing, move it away there",
                         *name, remote, error);
 }
 
