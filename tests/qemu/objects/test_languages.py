@@ -64,7 +64,8 @@ class Languages(lab.TestCase):
         shutil.copy(f"{EXAMPLES}/counter.py", self.app)
         loaded = system_files.said(
             "/usr/bin/python3", "-ISc", "import collections.abc, contextlib, json, opcode, sys, "
-            "importlib.util, importlib.machinery, queue, select, binascii, bisect, math, __future__\n"
+            "importlib.util, importlib.machinery, queue, select, binascii, math, __future__\n"
+            "import bisect\n"
             "print(*(getattr(module, name, None) for module in sys.modules.values()"
             " for name in ('__file__', '__cached__')))")
         program = os.path.realpath("/usr/bin/python3")
