@@ -74,9 +74,10 @@ class SessionListTest(WorldTest):
 
     def test_threads_of_a_program_print_to_its_client(self):
         source = (
-            "import _thread, time\ndone = []\n"
-            "def work(): print('thread'); done.append(1); 1 / 0\n"
-            "_thread.start_new_thread(work, ())\nwhile not done: time.sleep(0.01)\ntime.sleep(0.1)"
+            "import _thread, time\ncounts = []\n"
+            "def work(): print('thread'); counts.append(_thread._count()); 1 / 0\n"
+            "_thread.start_new_thread(work, ())\n"
+            "while not counts or _thread._count() >= counts[0]: time.sleep(0.01)"
         )
         output, raised = self.run_to_end(source)
         self.assertTrue(output.startswith("thread\n") and "ZeroDivisionError" in output, output)
@@ -198,7 +199,8 @@ class SessionListTest(WorldTest):
     def test_exceptions_of_modules_threads_and_tasks_are_kept(self):
         self.world.exec(
             "import asyncio, threading, time\n"
-            "def fail(): raise ValueError('thread')\nthreading.Thread(target=fail).start()\n"
+            "def fail(): raise ValueError('thread')\n"
+            "(thread := threading.Thread(target=fail)).start(); thread.join()\n"
             "async def task(): raise ValueError('task')\n"
             "async def main():\n    asyncio.create_task(task())\n    await asyncio.sleep(0.01)\n"
             "asyncio.run(main())\n__import__('gc').collect(); time.sleep(0.1)",
@@ -234,11 +236,12 @@ class SessionListTest(WorldTest):
     def test_all_that_may_be_told_of_a_session_fits(self):
         source = (
             "import _thread, time\ndef fail(n): raise ValueError('x' * 2000)\n"
-            "for n in range(30): _thread.start_new_thread(fail, (n,))\ntime.sleep(0.1)\n"
+            "for n in range(30): _thread.start_new_thread(fail, (n,))\n"
             "for n in range(48): _thread.start_new_thread(time.sleep, (10**6,))\n"
             "print('y' * 50000)\nprint('up')\ntime.sleep(10**6)"
         )
         self.leave_running(source)
+        wait_until(lambda: self.sessions()["app"][1] == 48, "the failing threads end")
         threads = [words for words in self.items("show/app") if words[0] == "thread"]
         self.assertEqual(len(threads), 48)
 
